@@ -224,7 +224,8 @@ func TestIntegrationUndelete(t *testing.T) {
 
 	cases, err := os.ReadDir(s.at("cases"))
 	check(t, err)
-	out := s.salvor(exit.OK, "rollback", cases[0].Name(), "--yes")
+	s.wantOutput(exit.Stopped, "rollback --yes "+cases[0].Name(), "add --accept-loss unknown")
+	out := s.salvor(exit.OK, "rollback", cases[0].Name(), "--accept-loss", "unknown")
 	if !strings.Contains(unwrapped(out), "Custom resources will be deleted (Widget.example.com). Their operator may then delete") || strings.Contains(unwrapped(out), "othing is lost") || strings.Contains(unwrapped(out), "no data is lost") {
 		t.Errorf("the plan does not warn of the operator:\n%s", out)
 	}

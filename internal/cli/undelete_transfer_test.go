@@ -89,6 +89,8 @@ func TestIntegrationUndeleteTransfer(t *testing.T) {
 	shell.Run(t, "patches-wanted")
 	s.holdsBackUntilTold()
 	s.copiesNamespace()
+	s.keepsSourceDirectories()
+	s.keepsPauseWhileIncomplete()
 	s.importsSnapshot()
 	s.rebindsClaim()
 	s.waitsForWorkloads()
@@ -197,6 +199,32 @@ func (s transfer) copiesNamespace() {
 	s.wantOutput(exit.OK, export+" --dry-run", "db.shop.svc → db.twin.svc")
 	s.wantOutput(exit.OK, export, "1 object excluded")
 	s.shell("cd export/namespaces/twin; grep db.twin.svc configmaps/settings.yaml; grep cheap statefulsets.apps/db.yaml; test ! -e services")
+}
+
+// keepsSourceDirectories copies into a cluster whose StorageClass names directories after PVCs.
+func (s transfer) keepsSourceDirectories() {
+	const classes = "/apis/storage.k8s.io/v1/storageclasses"
+	in, moved := s.replacement, strings.NewReplacer("/shop/", "/shared/").Replace
+	in.send(http.MethodDelete, classes+"/disk", nil)
+	in.post("- " + classes + `: {metadata: {name: disk}, provisioner: nfs.csi.k8s.io, parameters: {subDir: "${pvc.metadata.name}"}}`)
+	line := in.restoreCommand() + "sts/db -n shop --map-namespace shop=shared --mode copy"
+	s.wantOutput(exit.Findings, line, "names directories after PVCs", "--release storageclass/disk")
+	in.wantField(moved(shopClaim), "kind", absent)
+	in.wantField(moved(shopDatabase), "spec replicas", "0")
+	s.wantOutput(exit.OK, line+" --release storageclass/disk")
+	in.wantField(moved(shopClaim), "spec storageClassName", "disk")
+	in.wantField(moved(shopDatabase), "spec replicas", "1")
+}
+
+// keepsPauseWhileIncomplete restores a composite resource together with a PVC that cannot get its volume.
+func (s transfer) keepsPauseWhileIncomplete() {
+	in, composite := s.replacement, "/apis/example.org/v1/namespaces/paused/buckets/photos"
+	line := in.restoreCommand() + "buckets,pvc -n shop --map-namespace shop=paused --mode replacement --patch-file " + s.at("composite")
+	check(s.TB, os.WriteFile(s.at("composite"), []byte("- {target: {kind: Bucket}, merge: {spec: {compositionRef: {name: aws}}}}"), 0o600))
+	s.wantOutput(exit.Findings, line, "objects that stay paused: 1")
+	in.wantField(composite, "metadata annotations", "map[crossplane.io/paused:true salvor/paused-until-restored:null]")
+	s.wantOutput(exit.OK, line+" --exclude pvc")
+	in.wantField(composite, "metadata annotations", absent)
 }
 
 func (s transfer) importsSnapshot() {

@@ -22,7 +22,7 @@ func TestUndeleteBackup(t *testing.T) {
 	key := b.makeBackup()
 	before := s.deleteNamespace()
 	s.checkUndelete(before, "--source", "vault:newest", "--identity", key)
-	b.run("salvor", "rollback", b.caseDir(), "--yes")
+	b.run("salvor", "rollback", b.caseDir(), "--accept-loss", "unknown")
 	b.kubectl("wait ns/shop --for=delete --timeout=6m")
 	if out, err := b.on("worker-1", "cat /var/lib/shop/*/row"); err != nil || !strings.Contains(out, before.rows["db-0"]) {
 		t.Errorf("the volumes hold %q after the rollback: %v", out, err)

@@ -50,7 +50,8 @@ func TestVeleroVolumes(t *testing.T) {
 	b.inLocalVolume("old", "grep -x 43 orders && ! test -e images")
 
 	b.kubectl("-n shop delete deployment db --cascade=foreground --timeout=6m")
-	b.expect(0, restore, "will OVERWRITE files in the existing PVC shop/data", "since the backup are lost")
+	b.expect(20, restore, "--accept-loss unknown")
+	b.expect(0, restore+" --accept-loss unknown", "will OVERWRITE files in the existing PVC shop/data", "since the backup are lost")
 	wantOriginal("old")
 	b.inLocalVolume("old", "test -e newer")
 

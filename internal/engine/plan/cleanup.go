@@ -37,6 +37,9 @@ func Cleanup(p Plan, c Choices) (Plan, error) {
 // cleanupLoss returns what is lost for good when the data that p has moved aside is deleted. That
 // data has the only copy of whatever p has lost or set apart.
 func cleanupLoss(p Plan) selection.Loss {
+	if p.destroysVolumeData() { // none of it was moved aside
+		return lossless()
+	}
 	l := p.Loss
 	l.UnknownPods = nil // they have ended already
 	if l.SeparateWrites > 0 || l.SeparateSQLite {

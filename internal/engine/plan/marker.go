@@ -72,7 +72,7 @@ func (p Plan) MayLoseIndirectly() bool {
 		omitsObjects, copiesCluster, replacesCluster, emptiesVolumes, rebindsClaims, overwritesObjects, restoresUnproven)
 }
 
-// OverwritesFiles reports whether the plan overwrites files in a volume. Loss does not cover them.
+// OverwritesFiles reports whether the plan overwrites files in a volume.
 func (p Plan) OverwritesFiles() bool { return p.has(overwritesFiles) }
 
 // TakesOver reports whether the plan is a takeover by a standby.

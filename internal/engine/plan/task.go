@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// Task identifies a plan that does not recover etcd. A task has no diagnosis and loses no data, and
-// its steps define what is verified afterwards.
+// Task identifies a plan that does not recover etcd. A task has no diagnosis and loses none of etcd's
+// data, and its steps define what is verified afterwards.
 type Task string
 
 // Task names are stable.
@@ -36,12 +36,25 @@ func Compose(t Task, cfg cluster.Config, caseName string, steps []Step, warnings
 	if len(steps) == 0 {
 		return Plan{}, i18n.Errorf("%s: %w", t, ErrNothingToDo)
 	}
-	p := Plan{Task: t, Case: caseName, Config: cfg, Steps: steps, Loss: lossless(), Warnings: warnings}
+	p := Plan{Task: t, Case: caseName, Config: cfg, Steps: steps, Warnings: warnings}
+	p.Loss = p.taskLoss()
 	for _, m := range cfg.Members {
 		p.Expect.Members = append(p.Expect.Members, m.Name) // the run never continues without a quorum of these
 	}
 	p.Expect.Checks = append(taskChecks(), p.extraChecks()...)
 	return p.sealed()
+}
+
+// destroysVolumeData reports whether the plan overwrites files in volumes, or makes an operator delete them.
+func (p Plan) destroysVolumeData() bool { return p.has(overwritesFiles, upsetsOperators) }
+
+// taskLoss returns the loss of a task or its rollback, so that --yes never approves the loss of data in volumes.
+func (p Plan) taskLoss() selection.Loss {
+	if !p.destroysVolumeData() {
+		return lossless()
+	}
+	unknown := cluster.Unknown[int64]("data in volumes and external resources cannot be counted")
+	return selection.Loss{Revisions: unknown, Objects: unknown}
 }
 
 func lossless() selection.Loss {
@@ -108,7 +121,7 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 	for _, do := range slices.Backward(restarts) {
 		do()
 	}
-	out := Plan{Task: p.Task, Undoes: p.Case, Basis: p.ID, Case: c.Case, Config: p.Config, Steps: steps, Loss: lossless(), Warnings: warnings}
+	out := Plan{Task: p.Task, Undoes: p.Case, Basis: p.ID, Case: c.Case, Config: p.Config, Steps: steps, Warnings: warnings}
 	if replacedCertificates && p.Config.Profile().IssuesCertificates {
 		out.Warnings = []i18n.Text{i18n.Textf("The rollback starts the servers that the renewal left stopped. The certificates that they have issued, and a renewed Secret, stay in place.")}
 	} else if replacedCertificates {
@@ -122,5 +135,6 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 		out.Warnings = []i18n.Text{i18n.Textf("This brings back the setup that did not work, so the outage will probably return.")}
 	}
 	out.Warnings = append(out.Warnings, operatorWarnings(steps)...)
+	out.Loss = out.taskLoss()
 	return out.sealed()
 }

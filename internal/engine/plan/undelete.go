@@ -36,13 +36,20 @@ type ObjectRestore struct {
 	UntrustedSigner string
 	// EmptyVolumes counts the PVCs that get none of their data, and Overwritten the objects that are changed.
 	EmptyVolumes, Overwritten int
+	// Paused counts the objects that are paused until all others exist.
+	Paused int
 }
+
+// keepsPaused reports whether the pause must outlast the plan. A controller that saw an object without its
+// dependents would replace their machines or cloud resources.
+func (r ObjectRestore) keepsPaused() bool { return r.Paused > 0 && len(r.Omitted) > 0 }
 
 // Undelete returns a plan that restores objects through the API server on host. Their contents must be
 // copied to that host first.
 func Undelete(cfg cluster.Config, host string, r ObjectRestore, caseName string) (Plan, error) {
 	h, _ := cfg.Host(host)
-	work := recreate.ListedWork{List: r.List, From: FetchedDir(h, caseName), Aside: replacedDir(h, caseName), Manager: FieldManager(caseName)}
+	work := recreate.ListedWork{List: r.List, From: FetchedDir(h, caseName), Aside: replacedDir(h, caseName), Manager: FieldManager(caseName),
+		KeepPaused: r.keepsPaused()}
 	var s sequence
 	if r.List.Count > 0 {
 		s.then(host, host, action.MakeListedObjects{ListedWork: work})
@@ -60,6 +67,10 @@ func Undelete(cfg cluster.Config, host string, r ObjectRestore, caseName string)
 
 func (r ObjectRestore) warnings() []i18n.Text {
 	all := omittedWarnings(r.Omitted)
+	if r.keepsPaused() {
+		all = append(all, i18n.New("undelete.warning.paused",
+			"Cluster API and Crossplane objects that stay paused: %d. To lift the pause, fix or --exclude what is not restored, and repeat the command.", r.Paused))
+	}
 	if r.UntrustedSigner != "" {
 		all = append(all, UntrustedWarning(r.UntrustedSigner))
 	}

@@ -19,6 +19,9 @@ func TestVeleroPlanNamesTheRestoreAndOffersNoRollback(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if p.Loss.None() != (note == "velero.brings") {
+			t.Errorf("%s: got the loss %+v, want none unless files are overwritten", note, p.Loss)
+		}
 		got := string(render(t, func(w io.Writer) error { return Plan(w, p, Options{}) }))
 		if !strings.Contains(got, "1. Restore with Velero") || strings.Contains(got, "salvor case rollback") {
 			t.Errorf("%s: want the phase Restore with Velero and no rollback command, got:\n%s", note, got)

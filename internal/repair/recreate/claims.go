@@ -23,6 +23,24 @@ func ClaimOf(volume map[string]any) (Ref, bool) {
 		Namespace: edit.Text(ref, "namespace"), Name: edit.Text(ref, "name")}, ref != nil
 }
 
+// ClassOf returns a PVC's StorageClass. It returns the zero Ref if there is none, and for other objects.
+func ClassOf(o Object) Ref {
+	name := edit.Text(o.Body, "spec", "storageClassName")
+	if !o.IsClaim() || name == "" {
+		return Ref{}
+	}
+	return Ref{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses", Kind: "StorageClass", Name: name}
+}
+
+// mayGetSourceDirectory reports whether a copy's new volume comes from a class in the target that reuses directories.
+func (t *dryRun) mayGetSourceDirectory(ctx context.Context, o Object) (bool, error) {
+	if t.Mode != Copy || o.Hold == "" || o.SourceClass.Name == "" {
+		return false, nil
+	}
+	live, _, err := t.Live(ctx, o.SourceClass)
+	return reusesDirectories(Object{Ref: o.SourceClass, Body: live}), err
+}
+
 // IsAvailableTo reports whether a live PersistentVolume, which may be nil, can be bound to a PVC.
 func IsAvailableTo(volume map[string]any, claim Ref) bool {
 	if volume == nil || Terminating(volume) {

@@ -155,7 +155,7 @@ type dryRun struct {
 // recordSkipped remembers an object that is not restored, for those that follow and need it.
 func (t *dryRun) recordSkipped(one Tried) {
 	isPrerequisite := one.is("/Namespace") || one.IsDefinition() || one.IsVolume() || one.IsClaim() || one.isSnapshot() || one.isSnapshotContent()
-	lacksData := slices.Contains([]Why{WhyVolumeGone, WhyNoVolume, WhyHeld, WhyRebind, WhyInUse}, one.Why)
+	lacksData := slices.Contains([]Why{WhyVolumeGone, WhyNoVolume, WhyHeld, WhyRebind, WhyInUse, WhySameDirectory}, one.Why)
 	isAbsent := slices.Contains([]Why{WhyRefused, WhyTerminating, WhyUnreadable, WhyHeld, WhyNotServed, WhyNoContent}, one.Why)
 	switch {
 	case one.IsClaim() && lacksData:
@@ -276,6 +276,9 @@ func (t *dryRun) tryCreate(ctx context.Context, o Object, state namespaceState) 
 	}
 	if why, err := t.checkClaimVolume(ctx, &out, o); err != nil || why != "" {
 		return skipped(why, edit.Text(o.Body, "spec", "volumeName")), err
+	}
+	if shared, err := t.mayGetSourceDirectory(ctx, o); err != nil || shared {
+		return skipped(WhySameDirectory, o.SourceClass.Name), err
 	}
 	if why, err := t.checkSnapshotContent(ctx, &out, o); err != nil || why != "" {
 		return skipped(why, ""), err

@@ -27,6 +27,8 @@ type Work struct {
 	Aside string `json:"aside"`
 	// Manager is the field manager name to write with.
 	Manager string `json:"manager"`
+	// KeepPaused is true if objects are left out, so that the controllers which wait for all must go on waiting.
+	KeepPaused bool `json:"keepPaused,omitempty"`
 }
 
 // Encode returns the canonical JSON of an object, which is used for storage and digests.

@@ -26,11 +26,13 @@ type ListedWork struct {
 	Aside string `json:"aside"`
 	// Manager is the field manager name to write with.
 	Manager string `json:"manager"`
+	// KeepPaused is true if objects are left out, so that the controllers which wait for all must go on waiting.
+	KeepPaused bool `json:"keepPaused,omitempty"`
 }
 
 // With returns the Work that has the given objects instead of the list.
 func (w ListedWork) With(objects []Item) Work {
-	return Work{Objects: objects, From: w.From, Aside: w.Aside, Manager: w.Manager}
+	return Work{Objects: objects, From: w.From, Aside: w.Aside, Manager: w.Manager, KeepPaused: w.KeepPaused}
 }
 
 // pageItems keeps a page below about 1 MB.

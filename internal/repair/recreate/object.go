@@ -89,6 +89,8 @@ type Object struct {
 	Hold Hazard `json:"hold,omitempty"`
 	// KeepExisting is true if an object of this name that the target already has must not be changed.
 	KeepExisting bool `json:"keepExisting,omitempty"`
+	// SourceClass is a PVC's StorageClass, if that is the one in the source and the user has not released it.
+	SourceClass Ref `json:"sourceClass,omitzero"`
 	// Snapshot is the newest VolumeSnapshot of a PVC.
 	Snapshot Need `json:"snapshot,omitzero"`
 }

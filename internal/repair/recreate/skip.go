@@ -69,6 +69,8 @@ const (
 	WhyInUse Why = "in-use"
 	// WhyNoContent is for a VolumeSnapshot that has no content to bind to.
 	WhyNoContent Why = "no-content"
+	// WhySameDirectory is for the PVC of a copy whose new volume may be the source's directory.
+	WhySameDirectory Why = "same-directory"
 )
 
 // SkipReason returns why an object should not be recreated, based only on the object itself, or ""
@@ -246,6 +248,8 @@ func (t Tried) ExplainWhy() i18n.Text {
 		return i18n.Textf("it exists, but not on its former volume %s, which is not available in this cluster", t.ExplainDetail())
 	case WhyInUse:
 		return i18n.Textf("it cannot be rebound: %s", t.ExplainDetail())
+	case WhySameDirectory:
+		return i18n.Textf("the StorageClass %[1]s names directories after PVCs, so a new volume may be the source's; use --map-storage-class, or if it is not, add --release storageclass/%[1]s", t.ExplainDetail())
 	case WhyNoContent:
 		return i18n.Textf("their VolumeSnapshotContent is not available; if the snapshot still exists, restore the content by name first")
 	}

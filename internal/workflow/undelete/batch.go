@@ -48,8 +48,12 @@ func (b *batcher) next(ctx context.Context) (batch []recreate.Object, coming []r
 func (b *batcher) read(ctx context.Context, n recreate.Need) (Decoded, error) {
 	i := b.index[b.wanted.Rules.Source(n)]
 	o, err := b.pool.get(ctx, b.pool.entries[i])
+	class := recreate.ClassOf(o.Object)
 	if err == nil {
 		o.Object, _, err = b.wanted.Rules.Apply(o.Object)
+	}
+	if class == recreate.ClassOf(o.Object) && !b.wanted.Release.Match(class) {
+		o.SourceClass = class
 	}
 	b.perKind[n.Kind]++
 	o.Named, o.Dependency, o.Bulk = b.named[n], b.roles[i] == dependency, b.perKind[n.Kind] > bulkFrom && !b.patched[n]

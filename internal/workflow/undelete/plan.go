@@ -15,7 +15,7 @@ const maxNamed = 20000
 // Plan builds the plan for a preview. It has only the hashes of the objects, because they may be secrets.
 // Contents.Stage must copy them to the host before the plan runs.
 func Plan(cfg cluster.Config, p Preview, contents Contents, caseName string) (plan.Plan, error) {
-	r := plan.ObjectRestore{Mode: p.Mode, Omitted: p.omitted, Unproven: p.Unproven, UntrustedSigner: p.untrustedSigner,
+	r := plan.ObjectRestore{Mode: p.Mode, Omitted: p.omitted, Paused: p.paused, Unproven: p.Unproven, UntrustedSigner: p.untrustedSigner,
 		Wait: cluster.Duration(p.wait), Objects: make([]recreate.Item, 0, len(p.Changes))}
 	for i, t := range p.Changes {
 		if t.Rebinding != nil {

@@ -37,6 +37,8 @@ type Preview struct {
 	missing map[recreate.Need]bool
 	// omitted are the objects in Skipped that make the result incomplete.
 	omitted []string
+	// paused counts the changes that are paused until all objects exist.
+	paused int
 	// wait is how long the plan waits for the workloads.
 	wait time.Duration
 }
@@ -146,6 +148,9 @@ func (p *Preview) add(picked Picked, tried []recreate.Tried, contents Contents) 
 			if err != nil {
 				return err
 			}
+			if recreate.NeedsPause(recreate.Object{Ref: t.Ref, Body: t.Body}) {
+				p.paused++
+			}
 			t.Body = nil
 			p.Changes, p.digests = append(p.Changes, t), append(p.digests, digest)
 		case t.Dependency && exists(t.Why): // a dependency that exists is not reported
@@ -176,7 +181,8 @@ func makesIncomplete(why recreate.Why, named bool) bool {
 	case recreate.WhySame, recreate.WhyExists, recreate.WhyTarget, recreate.WhyExcluded:
 		return false
 	case recreate.WhyRefused, recreate.WhyNotServed, recreate.WhyTerminating, recreate.WhyClaim, recreate.WhyUnreadable, recreate.WhyMissing,
-		recreate.WhyHeld, recreate.WhyVolumeGone, recreate.WhyNoVolume, recreate.WhyRebind, recreate.WhyOtherVolume, recreate.WhyInUse, recreate.WhyNoContent:
+		recreate.WhyHeld, recreate.WhyVolumeGone, recreate.WhyNoVolume, recreate.WhyRebind, recreate.WhyOtherVolume, recreate.WhyInUse, recreate.WhyNoContent,
+		recreate.WhySameDirectory:
 		return true
 	default:
 		return named

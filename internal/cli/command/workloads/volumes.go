@@ -173,6 +173,9 @@ from a file system backup, it overwrites the files in that pod's PVCs.`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			f.DryRun = !run
+			if err := f.Begin(sess.UI); err != nil {
+				return err
+			}
 			if run || sess.UI.IsJSON() {
 				return caserun.RunTask(c.Context(), sess, f, args, planner)
 			}
@@ -185,7 +188,7 @@ from a file system backup, it overwrites the files in that pod's PVCs.`,
 	c.Flags().StringVar(&from, "backup", "", "use this Velero backup")
 	c.Flags().BoolVar(&webhooks, "webhooks", false, "then restore the backup's admission webhooks, for all namespaces")
 	c.Flags().BoolVar(&run, "run", false, "create the Restore and wait for it to finish")
-	c.Flags().BoolVar(&f.Yes, "yes", false, "do not prompt for approval")
+	f.Approval.AddFlags(c)
 	return c
 }
 

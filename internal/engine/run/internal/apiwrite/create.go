@@ -64,7 +64,7 @@ func Create(ctx context.Context, c *client.Client, w recreate.Work, count func(i
 	if len(refused) > 0 {
 		return maker.result, i18n.Errorf("%d of %d {object|objects} could not be created: %w", len(left), len(w.Objects), maker.explain(ctx, refused, paused))
 	}
-	if err == nil {
+	if err == nil && !w.KeepPaused {
 		err = maker.unpauseAll(ctx, paused)
 	}
 	if err != nil {
