@@ -208,10 +208,3 @@ func TestIntegrationConsoleFollowsTerminal(t *testing.T) {
 	here.Click("#rollback")
 	here.WaitForText("the old directories were restored")
 }
-
-// The demo keeps its CA's key in memory, so the renewal that follows the diagnosis asks for that key.
-func TestIntegrationConsoleContinuesWithARenewal(t *testing.T) {
-	c := newFixture(t, "certs-expired").console(faults{}, "--allow-actions")
-	c.Click("#plan-recovery")
-	c.WaitForText("has that CA's private key")
-}

@@ -171,6 +171,15 @@ func TestIntegrationConsoleDemo(t *testing.T) {
 	c.stopDemo(dir, os.Interrupt)
 }
 
+func TestIntegrationConsoleDemoRenewsCertificates(t *testing.T) {
+	t.Parallel()
+	c := startWebCommand(t, faults{}, "demo", "--console", "--scenario", "certs-expired", "--objects", "100", "--dir", t.TempDir())
+	c.approveDemoRecovery()
+	c.WaitFor("#verdict.ok")
+	c.visit("cluster")
+	c.WaitFor("main:not(:has(#plan-recovery)) #tier-quorum .ok")
+}
+
 func TestIntegrationConsoleDemoEndsItsRuns(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

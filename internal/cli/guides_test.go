@@ -1,15 +1,9 @@
 package cli
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,7 +13,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
-	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/test/guides"
 )
@@ -87,32 +80,7 @@ func TestIntegrationGuideLostQuorum(t *testing.T) {
 }
 
 func TestIntegrationGuideExpiredCertificates(t *testing.T) {
-	newRenewableFixture(t).guideShell().Run(t, "certificates-expired")
-}
-
-// putCAKeyOnDisk signs all certificates again with a new CA key, and stores it as kubeadm does. The demo
-// keeps its own key in memory, where a renewal cannot use it.
-func (s *fixture) putCAKeyOnDisk() {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	check(s.t, err)
-	der, err := x509.MarshalECPrivateKey(key)
-	check(s.t, err)
-	check(s.t, pki.WriteFile(s.path("demo/pki/ca.key"), pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der})))
-	members, err := filepath.Glob(s.path("demo/hosts/*/pki/*.crt"))
-	check(s.t, err)
-	var ca *x509.Certificate
-	for _, path := range append([]string{s.path("demo/pki/ca.crt"), s.path("demo/pki/client.crt")}, members...) {
-		text, err := os.ReadFile(path)
-		check(s.t, err)
-		chain, err := pki.ParsePEM(text)
-		check(s.t, err)
-		if ca == nil {
-			ca, chain[0].PublicKey = chain[0], key.Public()
-		}
-		der, err := x509.CreateCertificate(rand.Reader, chain[0], ca, chain[0].PublicKey, key)
-		check(s.t, err)
-		check(s.t, pki.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})))
-	}
+	newFixture(t, "certs-expired").guideShell().Run(t, "certificates-expired")
 }
 
 func TestIntegrationGuideManualSetup(t *testing.T) {

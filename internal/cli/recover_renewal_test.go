@@ -6,30 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// newRenewableFixture returns a cluster with expired certificates, whose CA has its key on disk.
-func newRenewableFixture(t *testing.T) *fixture {
-	t.Helper()
+func TestIntegrationRecoverRenewsCertificates(t *testing.T) {
 	s := newFixture(t, "certs-expired")
 	s.brief = true
-	check(t, s.cluster.KillAll())
-	s.putCAKeyOnDisk()
-	check(t, s.cluster.Launch())
-	for _, m := range s.cluster.Config().Members {
-		(&vaultFixture{fixture: s}).eventually(func() error {
-			_, err := pki.Served(t.Context(), m.PeerURLs[0], "peer")
-			return err
-		})
-	}
-	return s
-}
-
-func TestIntegrationRecoverRenewsCertificates(t *testing.T) {
-	s := newRenewableFixture(t)
 	for _, unapproved := range []string{"recover", "case plan", "restore survivor:m1 --accept-loss unknown"} {
 		s.must(exit.Findings, strings.Fields(unapproved)...).wantStderr(t, "salvor cluster certs renew")
 	}
@@ -48,7 +31,8 @@ func TestIntegrationRecoverRenewsCertificates(t *testing.T) {
 // TestIntegrationRecoverRenewsWithJSON checks that standard output is one document, whether the
 // renewal is refused or runs.
 func TestIntegrationRecoverRenewsWithJSON(t *testing.T) {
-	s := newRenewableFixture(t)
+	s := newFixture(t, "certs-expired")
+	s.brief = true
 	recoverAs := func(code int, kind string) processResult {
 		t.Helper()
 		e := s.must(code, "recover", "--yes", "-o", "json")

@@ -45,9 +45,15 @@ func (c *Cluster) issueMembers(from, until time.Time) error {
 	return nil
 }
 
-// RenewCertificates issues valid server and peer certificates for every member. etcd loads them
-// without a restart.
-func (c *Cluster) RenewCertificates() error {
-	now := time.Now()
-	return c.issueMembers(now.Add(-time.Hour), now.AddDate(1, 0, 0))
+// expireCertificates replaces the members' certificates with expired ones. It stores the CA's key beside its
+// certificate, as kubeadm does, because a renewal needs it.
+func (c *Cluster) expireCertificates(now time.Time) error {
+	key, err := c.authority.Key()
+	if err != nil {
+		return err
+	}
+	if err := pki.WriteFile(c.path("pki", "ca.key"), key); err != nil {
+		return err
+	}
+	return c.issueMembers(now.AddDate(-1, 0, -1), now.AddDate(0, 0, -1))
 }

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -8,6 +9,8 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // Scenario is one way to break a running cluster.
@@ -195,8 +198,7 @@ func checkOtherCluster(ctx context.Context, c *Cluster, a *Aftermath) error {
 // other, so no member serves.
 func certsExpired(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error) {
 	a := Aftermath{Scenario: "certs-expired"}
-	now := time.Now()
-	err := c.issueMembers(now.AddDate(-1, 0, -1), now.AddDate(0, 0, -1))
+	err := c.expireCertificates(time.Now())
 	if err == nil {
 		err = c.KillAll()
 	}
@@ -204,10 +206,26 @@ func certsExpired(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error)
 		err = c.Launch()
 	}
 	if err == nil {
+		err = awaitListening(ctx, c)
+	}
+	if err == nil {
 		err = checkNotServing(ctx, c)
 	}
 	a.note("restarted all members with server and peer certificates that expired yesterday")
 	return a.finish(w, err)
+}
+
+// awaitListening waits until each member presents a certificate on its peer port.
+func awaitListening(ctx context.Context, c *Cluster) error {
+	return c.forEachMember(func(name string) (err error) {
+		m, _ := c.member(name)
+		for range wait.UpTo(ctx, 3*time.Minute, 50*time.Millisecond) {
+			if _, err = pki.Served(ctx, m.peerURL(), "peer"); err == nil {
+				return nil
+			}
+		}
+		return cmp.Or(ctx.Err(), err)
+	})
 }
 
 // checkNotServing checks that all members are running but none serves, after waiting two election

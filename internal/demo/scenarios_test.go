@@ -340,10 +340,6 @@ func checkCertsExpired(t *testing.T, r run) {
 				t.Errorf("%s: %+v, %v", path, got, err)
 			}
 		}
-		wait.Until(t, m.Name+" to listen", func() error { // the scenario only launches it
-			_, err := pki.Served(t.Context(), m.PeerURLs[0], "peer")
-			return err
-		})
 		got, err := pki.Served(testContext(t), m.PeerURLs[0], "peer")
 		if err != nil || pki.ValidityAt(got, time.Now(), 0) != pki.Expired {
 			t.Errorf("%s serves %+v, %v", m.PeerURLs[0], got, err)

@@ -97,6 +97,15 @@ func LoadAuthority(certPath, keyPath string) (*Authority, error) {
 // Certificate returns the CA's certificate in PEM.
 func (a *Authority) Certificate() []byte { return a.pem }
 
+// Key returns the CA's private key in PEM.
+func (a *Authority) Key() ([]byte, error) {
+	private, err := x509.MarshalPKCS8PrivateKey(a.key)
+	if err != nil {
+		return nil, i18n.Errorf("encode key for %q: %w", a.cert.Subject.CommonName, err)
+	}
+	return encode("PRIVATE KEY", private), nil
+}
+
 // Issue generates a key and issues a certificate for it.
 func (a *Authority) Issue(r Request) (Pair, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -79,7 +79,7 @@ type ScenarioResult struct {
 	Lost         int `json:"lost"`
 	// Announced is the loss in revisions that the plan predicted, or -1 if it was unknown.
 	Announced int64 `json:"announced"`
-	// RTOSeconds is the time from the start of the recovery to the passed verdict or the refusal.
+	// RTOSeconds is the time from the start of the recovery to the passed verdict.
 	// OutageSeconds is the longest pause between two acknowledged writes.
 	RTOSeconds    float64 `json:"rtoSeconds"`
 	OutageSeconds float64 `json:"outageSeconds"`

@@ -2,10 +2,6 @@ package demo
 
 import (
 	"context"
-	"errors"
-	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -13,7 +9,6 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
-	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
 // Expectation is the expected diagnosis and outcome of a failure scenario.
@@ -23,8 +18,6 @@ type Expectation struct {
 	Kind     selection.CandidateKind
 	// losesWrites means that writes are lost, and that the plan must predict the same number as the ledger.
 	losesWrites bool
-	// refused means that Salvor must refuse to recover, and change nothing.
-	refused bool
 	// keepsServing means that writes must never pause for longer than a leader election.
 	keepsServing bool
 	watch        demo.Watch
@@ -39,7 +32,7 @@ func Expectations() map[string]Expectation {
 		"power-cut":     {level: "T3 D1", Scenario: diagnose.DataDamaged, Kind: selection.FromSurvivor, watch: demo.WatchCompacted},
 		"all-lost":      {level: "T3 D2", Scenario: diagnose.AllLost, Kind: selection.FromSnapshot, losesWrites: true, watch: demo.WatchCompacted},
 		"no-space":      {level: "T1 D0", Scenario: diagnose.NoSpace, Kind: selection.FromQuorum},
-		"certs-expired": {level: "T3 D0", Scenario: diagnose.CertsExpired, refused: true, watch: demo.WatchContinued},
+		"certs-expired": {level: "T3 D0", Scenario: diagnose.CertsExpired, watch: demo.WatchContinued},
 		"impostor":      {level: "T1 D0", Scenario: diagnose.OtherCluster, Kind: selection.FromQuorum, keepsServing: true, watch: demo.WatchContinued},
 	}
 }
@@ -56,14 +49,9 @@ func (p *scenarioRun) check(ctx context.Context, want Expectation, recoverErr er
 	if p.result.Level != want.level || p.result.Scenario != string(want.Scenario) {
 		add("diagnosed as %s %s instead of %s %s", p.result.Level, p.result.Scenario, want.level, want.Scenario)
 	}
-	switch {
-	case want.refused && !errors.Is(recoverErr, plan.ErrRefused):
-		add("the recovery was not refused: %v", recoverErr)
-	case want.refused:
-		problems = append(problems, p.checkUntouched()...)
-	case recoverErr != nil:
+	if recoverErr != nil {
 		add("recover failed: %v", recoverErr)
-	default:
+	} else {
 		problems = append(problems, p.checkCase(want)...)
 	}
 	problems = append(problems, p.checkLedger(ctx, want)...)
@@ -132,29 +120,6 @@ func (p *scenarioRun) checkLedger(ctx context.Context, want Expectation) []i18n.
 	}
 	if r.Lost != wantLost || r.Mismatched > 0 {
 		problems = append(problems, i18n.Textf("lost %d {write|writes} instead of %d (%d mismatched)", r.Lost, wantLost, r.Mismatched))
-	}
-	return problems
-}
-
-// checkUntouched checks that a refused recovery left no trace: no host has a case, and nothing
-// was moved aside.
-func (p *scenarioRun) checkUntouched() []i18n.Text {
-	var problems []i18n.Text
-	for _, h := range p.cluster.Config().Hosts {
-		if entries, err := os.ReadDir(filepath.Join(h.StatePath(), "cases")); err == nil && len(entries) > 0 {
-			problems = append(problems, i18n.Textf("a case was opened on %s", h.Name))
-		}
-	}
-	for _, m := range p.cluster.Config().Members {
-		entries, err := os.ReadDir(filepath.Dir(m.DataDir))
-		if err != nil {
-			problems = append(problems, i18n.ErrorText(err))
-		}
-		for _, e := range entries {
-			if strings.Contains(e.Name(), ".salvor-") {
-				problems = append(problems, i18n.Textf("%s was left behind", e.Name()))
-			}
-		}
 	}
 	return problems
 }

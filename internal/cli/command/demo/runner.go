@@ -158,13 +158,7 @@ func (p *scenarioRun) run(ctx context.Context, failure demo.Scenario) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	want := Expectations()[failure.Name]
-	if want.refused {
-		if err := p.renewCertificates(ctx); err != nil {
-			return err
-		}
-	}
-	problems := p.check(ctx, want, recoverErr)
+	problems := p.check(ctx, Expectations()[failure.Name], recoverErr)
 	p.result.passed, p.result.outcomeText = len(problems) == 0, i18n.Textf("passed")
 	if !p.result.passed {
 		p.result.outcomeText = i18n.Join(problems, "; ")
@@ -231,13 +225,4 @@ func (p *scenarioRun) recordCase(cases string) {
 			p.result.Announced = -1
 		}
 	}
-}
-
-// renewCertificates repairs the cluster after an expected refusal, so that its data can be
-// compared with the ledger.
-func (p *scenarioRun) renewCertificates(ctx context.Context) error {
-	if err := p.cluster.RenewCertificates(); err != nil {
-		return err
-	}
-	return p.cluster.Ready(ctx)
 }
