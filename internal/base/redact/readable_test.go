@@ -55,11 +55,12 @@ func TestPagesStayReadable(t *testing.T) {
 
 func TestNeighborsOfSecretsStayReadable(t *testing.T) {
 	for text, want := range map[string]string{
-		"replay vault:newest@end failed":                    "replay vault:newest@end failed",
-		"open vault:20261231T065509Z-a85dced3@end":          "open vault:20261231T065509Z-a85dced3@end",
-		`{"env": "PASSWORD=aHVu\ndGVyMg=="}`:                `{"env": "PASSWORD=«cut out»"}`,
-		"dial vault:hunter2@db":                             "dial vault:«cut out»@db",
-		`{"app.properties": "password=hunter2\nworkers=8"}`: `{"app.properties": "password=«cut out»\nworkers=8"}`,
+		"replay vault:newest@end failed":                                     "replay vault:newest@end failed",
+		"open vault:20261231T065509Z-a85dced3@end":                           "open vault:20261231T065509Z-a85dced3@end",
+		`{"env": "PASSWORD=aHVu\ndGVyMg=="}`:                                 `{"env": "PASSWORD=«cut out»"}`,
+		`{"app.properties": "password=two words\nworkers=8\ntoken=hunter2"}`: `{"app.properties": "password=«cut out»\nworkers=8\ntoken=«cut out»"}`,
+		"dial vault:hunter2@db":                                              "dial vault:«cut out»@db",
+		`{"app.properties": "password=hunter2\nworkers=8"}`:                  `{"app.properties": "password=«cut out»\nworkers=8"}`,
 	} {
 		if got := string(redact.Secrets([]byte(text))); got != want {
 			t.Errorf("got %s, want %s", got, want)

@@ -255,10 +255,15 @@ var nextSetting = regexp.MustCompile(`^.*\n[A-Za-z_][\w.-]*=[^=\s]`)
 // redactWord is Secrets for a single value, which may contain spaces: an argument, an environment
 // variable or a JSON string.
 func redactWord(s string) string {
-	if name, value, ok := strings.Cut(s, "="); ok && isName(name) && !nextSetting.MatchString(value) {
-		return name + "=" + redactValue(name, value)
+	name, value, ok := strings.Cut(s, "=")
+	switch {
+	case !ok || !isName(name):
+		return string(Secrets([]byte(s)))
+	case nextSetting.MatchString(value):
+		first, rest, _ := strings.Cut(value, "\n")
+		return name + "=" + redactValue(name, first) + "\n" + string(Secrets([]byte(rest)))
 	}
-	return string(Secrets([]byte(s)))
+	return name + "=" + redactValue(name, value)
 }
 
 // redactValue redacts a value according to its name and its content.
