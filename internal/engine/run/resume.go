@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -45,7 +46,7 @@ func (r *Runner) recheckDoneSteps(ctx context.Context, begun, done map[plan.Step
 		return &Stopped{Case: r.Case.Dir, Step: s.ID, Host: s.Host, IsUndo: r.plan.Undoes != "",
 			Err: i18n.Errorf("%w (read by step %s)", errRanAgain, r.readerAfter(s.ID, done)),
 			advice: i18n.Textf("the member's files were not replaced: run `salvor case rollback %s` to return to the previous state, then `salvor recover` to diagnose the cluster again",
-				r.Case.Dir)}
+				cmdline.QuoteShell(r.Case.Dir))}
 	}
 	for _, s := range restarted {
 		delete(done, s.ID)

@@ -102,10 +102,11 @@ func (s *Stopped) Hint() i18n.Text {
 	if !s.advice.IsZero() {
 		return s.advice
 	}
+	dir := cmdline.QuoteShell(s.Case)
 	if s.IsUndo {
-		return i18n.Textf("nothing is lost: fix the cause, then run `salvor case resume %s`", s.Case)
+		return i18n.Textf("nothing is lost: fix the cause, then run `salvor case resume %s`", dir)
 	}
-	return i18n.Textf("nothing is lost: fix the cause, then run `salvor case resume %s` (or `salvor case rollback %s`)", s.Case, s.Case)
+	return i18n.Textf("nothing is lost: fix the cause, then run `salvor case resume %s` (or `salvor case rollback %s`)", dir, dir)
 }
 
 // ErrUnsure is returned when only the operator can determine whether a step took effect.
