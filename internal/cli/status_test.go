@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
@@ -42,6 +43,14 @@ func TestIntegrationStatus(t *testing.T) {
 	shows(exit.Findings, "is NOT safe", "the recovery key is missing", "Next: salvor vault key check")
 	s.must(exit.OK, "vault", "key", "check", "--identity", s.path("copy.txt"))
 	shows(exit.OK, "is only partly protected", "NOT the loss of its disk", "2 copies", "current", "next expiry in", "none yet")
+
+	// A recovery from the sheet knows only one target, and the key that opens it.
+	generated := &fixture{t: t, dir: t.TempDir()}
+	cfg.Backup, cfg.Vault = nil, &cluster.Vault{Targets: cfg.Vault.Targets[:1], Identity: s.path("copy.txt"), Trusted: backup.TrustedKeys(*cfg.Vault)}
+	_, err = config.Save(generated.path("salvor.yaml"), cfg, config.SaveOptions{})
+	check(t, err)
+	generated.must(exit.Findings, "status", "--budget", "2m").wantStdout(t, "not known to be safe", "at least 1 copy", "current", "Next: salvor vault get --salvor-yaml")
+	generated.must(exit.OK, "vault", "get", "--salvor-yaml", generated.path("original.yaml"))
 
 	check(t, os.Rename(s.path("disk2"), s.path("unmounted")))
 	shows(exit.Findings, "not known to be safe", "old; unknown on disk2", "behind; unknown on disk2")

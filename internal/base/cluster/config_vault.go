@@ -39,6 +39,12 @@ type Vault struct {
 	Objectives VaultObjectives `json:"objectives,omitzero" yaml:"objectives,omitempty"`
 }
 
+// OnlyReads reports whether no backup can be written with these settings, as in the salvor.yaml that a recovery
+// generates. The backups were then taken with other settings, which may have more targets.
+func (v *Vault) OnlyReads() bool {
+	return v != nil && len(v.Recipients) == 0 && v.PassphraseFile == "" && !v.Plain
+}
+
 // VaultTier keeps one backup per Every, up to the age For.
 type VaultTier struct {
 	Name  string `json:"name" yaml:"name"`

@@ -45,6 +45,10 @@ func TestCaseKeepsTheDiscoveredConfiguration(t *testing.T) {
 	if got, err := config.Load(kept); err != nil || len(got.Vault.Targets) != 2 || !strings.Contains(said.String(), "--config "+kept) {
 		t.Errorf("got %v and %q, want a valid file with the targets, and a line that names it", err, said.String())
 	}
+	sess.FallBackOnLastRecovery()
+	if got, err := sess.LoadConfig(); err != nil || !got.Vault.OnlyReads() || sess.ConfigPath != kept {
+		t.Errorf("got %q, %v; want a command that only reads to use %s", sess.ConfigPath, err, kept)
+	}
 }
 
 func TestSSHFlagsOverrideTheFile(t *testing.T) {

@@ -21,7 +21,7 @@ func passingInput() Input {
 		Backups: cluster.Is(Backups{Proven: true, Missing: cluster.Is([]i18n.Text{})})}
 	s.Drill = cluster.Is(Drill{At: s.Facts.At.AddDate(0, -3, 0)})
 	cfg := &s.Facts.Config
-	cfg.Vault, cfg.Backup, cfg.Watch.Every, cfg.Runbook.Contacts = &cluster.Vault{}, &cluster.Backup{Schedule: "@daily", Listen: ":1"}, 1, []cluster.Contact{{}}
+	cfg.Vault, cfg.Backup, cfg.Watch.Every, cfg.Runbook.Contacts = &cluster.Vault{Plain: true}, &cluster.Backup{Schedule: "@daily", Listen: ":1"}, 1, []cluster.Contact{{}}
 	cfg.Kubernetes = cluster.ControlPlane{LoadBalancer: "https://lb", Nodes: []cluster.Node{{API: "https://a:6443", APIServer: cluster.Component{Systemd: "a"}}}}
 	for i, h := range cfg.Hosts {
 		cfg.Hosts[i].Via = cluster.ViaSSH
@@ -59,6 +59,7 @@ func TestGrades(t *testing.T) {
 		{"fail keys", func(s *Input) { s.Backups.Value.Missing.Value = []i18n.Text{{}} }},
 		{"warn drill", func(s *Input) { s.Drill.Value.At = s.Facts.At.AddDate(0, -4, 0) }},
 		{"warn drill", func(s *Input) { s.Drill.Value.Findings = []i18n.Text{{}} }},
+		{"unknown backups alarm", func(s *Input) { s.Facts.Config.Vault.Plain, s.Facts.Config.Backup = false, nil }},
 		{"fail drill", func(s *Input) { s.Drill.Value.Failed = true }},
 		{"fail health", func(s *Input) { s.Diagnosis.Level.Availability = diagnose.T2 }},
 		{"unknown drill", func(s *Input) { s.Drill = cluster.Unknown[Drill]("away") }},

@@ -69,6 +69,10 @@ func (s Input) checkClocks(i *Item) {
 	}
 }
 
+func otherSettingsUnknown() i18n.Text {
+	return i18n.New("audit.only-reads", "This salvor.yaml only reads the vault, so the agents' settings and other targets are unknown. Get theirs with `salvor vault get --salvor-yaml FILE`.")
+}
+
 func (s Input) checkBackups(i *Item) {
 	switch b := s.Backups; {
 	case s.Facts.Config.Vault == nil:
@@ -79,6 +83,9 @@ func (s Input) checkBackups(i *Item) {
 		i.note(Fail, i18n.New("audit.target-unread", "It is unknown whether there is a recent backup, because a target cannot be read. Mount or connect it, then run `salvor vault status`."))
 	case !b.Value.Proven:
 		i.note(Fail, i18n.New("audit.unproven", "No recent backup has been test-restored. Run `salvor backup --prove`."))
+	}
+	if s.Facts.Config.Vault.OnlyReads() {
+		i.note(Unknown, otherSettingsUnknown())
 	}
 	for _, t := range s.Backups.Value.Unmet {
 		i.note(Warn, t)
@@ -100,6 +107,10 @@ func (s Input) keys(i *Item) {
 }
 
 func (s Input) checkAlerting(i *Item) {
+	if s.Facts.Config.Vault.OnlyReads() {
+		i.note(Unknown, otherSettingsUnknown())
+		return
+	}
 	cfg := s.Facts.Config
 	b := cmp.Or(cfg.Backup, &cluster.Backup{})
 	for _, f := range []struct {

@@ -112,7 +112,11 @@ func auditVault(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (
 			continue
 		}
 		b.Proven = b.Proven || c.Proven.Backup != "" && c.Proven.Age <= v.Objectives.ProofAge
-		b.Unmet = append(b.Unmet, backup.NoteTexts(slices.Concat(c.Lacks, c.Newest.Missing, c.Proven.Missing))...)
+		lacks := c.Lacks
+		if !cfg.Vault.OnlyReads() { // otherwise other targets may have the missing copies
+			lacks = slices.Concat(lacks, c.Newest.Missing, c.Proven.Missing)
+		}
+		b.Unmet = append(b.Unmet, backup.NoteTexts(lacks)...)
 		if found {
 			b.Missing = cluster.Is(backup.NoteTexts(e.Manifest.Missing))
 		}

@@ -72,7 +72,7 @@ func checkBackup(in backupInput) Backup {
 		}
 	}
 	b.Missing = slices.DeleteFunc(slices.Clone(in.wanted), func(t string) bool { return slices.Contains(b.Copies, t) })
-	all := append(in.checkLacks(own), Check{OK, i18n.Plural(len(b.Copies), "%d copy", "%d copies"), ""})
+	all := append(in.checkLacks(own), Check{OK, in.describeCopies(len(b.Copies)), ""})
 	if len(b.Missing) > 0 {
 		all = append(all, Check{Problem, i18n.Textf("no copy on %s", strings.Join(b.Missing, ", ")), "salvor vault complete"})
 	}
@@ -84,6 +84,13 @@ func checkBackup(in backupInput) Backup {
 	b.Check = worst(slices.Concat(all, in.checkDamage(), checkContents(in.proven.Manifest))...)
 	b.Text = i18n.Textf("proven, %s old; %s", i18n.Ago(own.Proven.Age), b.Text)
 	return b
+}
+
+func (in backupInput) describeCopies(n int) i18n.Text {
+	if in.cfg.Vault.OnlyReads() {
+		return i18n.Textf("at least %d {copy|copies}; salvor.yaml may lack targets", n)
+	}
+	return i18n.Plural(n, "%d copy", "%d copies")
 }
 
 // whyUnproven explains why the running cluster has no proven backup.
@@ -149,6 +156,8 @@ func (in backupInput) checkObjectives(own retention.Status) (all []Check) {
 		case code == retention.LackOffline && own.LastOffline.Backup != "": // offline copies have their own age limit
 		case required[code] != nil:
 			all = append(all, Check{Problem, backup.NoteText(n), nextVault})
+		case in.cfg.Vault.OnlyReads():
+			all = append(all, Check{Remark, in.describeCopies(len(own.Proven.Copies)), nextConfig})
 		default:
 			all = append(all, Check{Remark, i18n.Plural(len(own.Proven.Copies), "%d copy, short of the 3-2-1 rule", "%d copies, short of the 3-2-1 rule"), nextVault})
 		}

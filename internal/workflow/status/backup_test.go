@@ -52,13 +52,14 @@ func TestStatusOfBackups(t *testing.T) {
 		"other name":          {fresh, func(in *backupInput) { in.running.Name = "test" }, Problem, "no backup"},
 		"restored":            {fresh, func(in *backupInput) { in.running.ID = "2" }, OK, "5m"},
 		"default objectives":  {fresh, func(in *backupInput) { in.cfg.Vault.Objectives = cluster.VaultObjectives{} }, Remark, "3-2-1"},
+		"generated settings":  {fresh, func(in *backupInput) { in.cfg.Vault = &cluster.Vault{} }, Remark, "at least 2 copies; salvor.yaml may lack"},
 		"own objectives":      {fresh, func(in *backupInput) { in.cfg.Vault.Objectives.Copies = &three }, Problem, "required: 3"},
 		"damage":              {fresh, func(in *backupInput) { in.status.Problems = []vault.Problem{{Code: vault.PartMissing}} }, Problem, "5m"},
 		"no encryption key":   {fresh, func(in *backupInput) { in.proven.Manifest.Missing = []catalog.Note{{Code: bundle.MissingEncryption}} }, Problem, "5m"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			in := backupInput{running: prod, wanted: []string{"a", "b"}, status: backup.Status{At: now}}
-			in.cfg.Vault = &cluster.Vault{Objectives: cluster.VaultObjectives{Copies: &two, Media: &zero, Offsite: &zero, Offline: &zero}}
+			in.cfg.Vault = &cluster.Vault{Plain: true, Objectives: cluster.VaultObjectives{Copies: &two, Media: &zero, Offsite: &zero, Offline: &zero}}
 			if n := len(c.entries); n > 0 {
 				in.proven = c.entries[n-1]
 			}

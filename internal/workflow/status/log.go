@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // readLog returns the state of the log on each target. It first goes by the time of the last shipped
@@ -47,12 +48,19 @@ func readLog(ctx context.Context, v *backup.Vault, name string, live cluster.Kno
 	return byClock
 }
 
-// isBeingShipped reports whether agents have shipped the log recently. Their configuration may differ from this
-// one, for example if a recovery has discovered it.
-func isBeingShipped(ctx context.Context, v *backup.Vault, name string) bool {
-	const recently = 10 * time.Minute
-	targets := within(ctx, func() ([]raftlog.Status, error) { return v.LogStatus(ctx, name, cluster.Known[cluster.LiveMember]{}) })
-	return slices.ContainsFunc(targets.Value, func(s raftlog.Status) bool { return s.Last > 0 && s.BehindSeconds < recently.Seconds() })
+// checkConfiguredLog checks the log if it is shipped. Only the targets can tell that to a configuration that
+// just reads the vault.
+func checkConfiguredLog(ctx context.Context, v *backup.Vault, cfg cluster.Config, observed func() workflow.Observation, timeout time.Duration, down []string) Log {
+	configured := cfg.Vault.Log.Every > 0
+	if !configured && !cfg.Vault.OnlyReads() {
+		return Log{Check: Check{Remark, i18n.Textf("off: a restore loses the writes since the last backup"), nextProtect}}
+	}
+	live := liveMember(observed())
+	targets := readLog(ctx, v, cfg.Cluster, live, timeout)
+	if !configured && targets.OK && len(down) == 0 && !slices.ContainsFunc(targets.Value, func(s raftlog.Status) bool { return s.Last > 0 }) {
+		return Log{Check: Check{Remark, i18n.Textf("none on the targets in salvor.yaml"), nextConfig}}
+	}
+	return checkLog(targets, live.OK, down)
 }
 
 // checkLog reports the worst target. live is false if no member responded.

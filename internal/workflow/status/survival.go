@@ -87,11 +87,17 @@ func checkSurvival(cfg cluster.Config, members []diagnose.MemberState, b Backup,
 			s.OneNode = NotKnown
 		}
 	}
+	if cfg.Vault.OnlyReads() { // it may lack targets
+		s.add(placement{withEtcd: NotKnown}, NotKnown)
+	}
 	s.OneNode = s.OneNode.or(s.AllNodes)
 	if len(machines) > 1 {
 		s.OneNode = Yes
 	}
 	s.Check = s.summarize()
+	if cfg.Vault.OnlyReads() && s.AllNodes != Yes {
+		s.Next = nextConfig
+	}
 	s.addKey(key)
 	if s.Key == No { // even the smallest loss needs it
 		s.State = Problem

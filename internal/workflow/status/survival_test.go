@@ -13,7 +13,7 @@ func twoNodes() cluster.Config {
 	return cluster.Config{
 		Hosts:   []cluster.Host{{Name: "a", Via: cluster.ViaSSH}, {Name: "b", Via: cluster.ViaLocal}},
 		Members: []cluster.Member{{Name: "a", Host: "a"}, {Name: "b", Host: "b"}},
-		Vault:   &cluster.Vault{Targets: []cluster.VaultTarget{{Dir: "/mnt", Hosts: []string{"a"}}, {Dir: "/mnt", Hosts: []string{"b"}}}},
+		Vault:   &cluster.Vault{Plain: true, Targets: []cluster.VaultTarget{{Dir: "/mnt", Hosts: []string{"a"}}, {Dir: "/mnt", Hosts: []string{"b"}}}},
 	}
 }
 
@@ -47,6 +47,15 @@ func TestSurvival(t *testing.T) {
 		if want := "salvor protect --target 's3://BUCKET/PREFIX?profile=NAME'"; s.AllNodes == No && r.Next != want {
 			t.Errorf("got %q, want %q", r.Next, want)
 		}
+	}
+}
+
+func TestGeneratedSettingsMayLackTheTargetThatSurvives(t *testing.T) {
+	cfg := twoNodes()
+	cfg.Vault.Plain = false
+	s := checkSurvival(cfg, nil, Backup{Copies: []string{"disk"}}, backup.KeyOutside, []placement{{target: "disk", machine: "a", withEtcd: Yes}})
+	if got := fmt.Sprint(s.EtcdFileSystems, " ", s.OneNode, " ", s.AllNodes); got != "unknown unknown unknown" || s.State != Unknown || s.Next != nextConfig {
+		t.Errorf("got %s and %+v, want only unknown answers", got, s.Check)
 	}
 }
 

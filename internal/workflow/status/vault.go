@@ -44,14 +44,7 @@ func checkVault(ctx context.Context, cfg cluster.Config, budget time.Duration, o
 			key = within(ctx, func() (backup.KeyState, error) { return v.KeyState(ctx, cfg, read.Value.proven), nil }).Value
 		}
 	})
-	wg.Go(func() {
-		if cfg.Vault.Log.Every == 0 && !isBeingShipped(ctx, v, cfg.Cluster) {
-			l.Check = Check{Remark, i18n.Textf("off: a restore loses the writes since the last backup"), nextProtect}
-			return
-		}
-		live := liveMember(observed())
-		l = checkLog(readLog(ctx, v, cfg.Cluster, live, budget/4), live.OK, down)
-	})
+	wg.Go(func() { l = checkConfiguredLog(ctx, v, cfg, observed, budget/4, down) })
 	wg.Go(func() {
 		last := within(ctx, func() (drill.Record, error) { return readDrill(ctx, v, cfg.Cluster) })
 		d = checkDrill(last, down, time.Now())
