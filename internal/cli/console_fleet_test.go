@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -65,6 +66,14 @@ func TestIntegrationConsoleFleet(t *testing.T) {
 	c.Type("input[name=q]", "PROD")
 	c.Click("#fleet-filter button")
 	c.WaitFor(`#cluster-prod-eu:only-child a[href$="/c/prod-eu/cluster"]`)
+
+	c.visit("c/staging/cases")
+	c.wantIn(".cluster-name", "staging")
+	check(t, os.WriteFile(filepath.Join(f.Dir, "broken.yaml"), []byte("cluster: [\n"), 0o600))
+	if got := c.Eval(`fetch("../broken/cluster").then(async (r) => r.status + await r.text())`).(string); !strings.HasPrefix(got, "400") || !strings.Contains(got, "then reload this page") {
+		t.Errorf("an invalid salvor.yaml: got %s, want 400 with advice", got)
+	}
+	check(t, os.Remove(filepath.Join(f.Dir, "broken.yaml")))
 
 	cmd := exec.Command("/proc/self/exe", "fleet", f.Dir, "--verbose=false", "--budget", "2m")
 	cmd.Env = append(os.Environ(), faultsEnv+"={}")

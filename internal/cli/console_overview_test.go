@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -64,8 +65,12 @@ func TestIntegrationConsoleClusterPage(t *testing.T) {
 	c.Capture("overview-recovered")
 	c.waitForAuditSince(resumed)
 
+	check(t, os.Remove(s.newestCase().Path(casefile.VerdictFile))) // as after a kill during the verification
 	status, err := monitor.Update(t.Context(), s.quietWorkflow("cases"), monitor.Status{})
 	check(t, err)
+	if !status.Case.Stopped {
+		t.Errorf("got %+v, want a case without a verdict to count as unfinished", status.Case)
+	}
 	if m, _ := status.Facts.Member("m1"); m.Live.Value.HashSkipped == "" {
 		t.Errorf("the hash of m1 was not skipped: %+v", status.Facts.Hosts)
 	}

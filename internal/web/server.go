@@ -51,7 +51,7 @@ func (s *Server) Serve(ctx context.Context) error {
 	loader := page.NewLoader(ctx)
 	defer loader.Close()
 	o := s.options
-	pages, err := page.Site{Base: s.guard.Base(), Version: o.Version, Sections: sections(loader, o),
+	pages, err := page.Site{Base: s.guard.Base(), Version: o.Version, Sections: sections(loader, o), Loader: loader,
 		Home: o.Home, Cluster: o.Cluster, MayAct: access.MayAct, Lang: o.Lang}.Handler()
 	if err != nil {
 		return err

@@ -28,6 +28,9 @@ type Server struct {
 	URL, Kubeconfig string
 	// Etcd is etcd's client URL, and Data is its data dir.
 	Etcd, Data string
+	// EtcdCommand is the command line that etcd was started with, and EtcdPeer is its peer URL.
+	EtcdCommand []string
+	EtcdPeer    string
 	// Flags are the API server's command-line flags.
 	Flags   []string
 	Version Version
@@ -70,8 +73,10 @@ clusters: [{name: test, cluster: {server: %q, certificate-authority: ca.crt}}]
 users: [{name: admin, user: {token: secret-of-the-test}}]
 `, s.URL))
 	write(t, at("ca.crt"), ca)
-	run(t, at("etcd.log"), etcds.Path(t, v.etcd()), "--data-dir="+s.Data, "--listen-client-urls="+s.Etcd, "--advertise-client-urls="+s.Etcd,
-		fmt.Sprintf("--listen-peer-urls=http://127.0.0.1:%d", ports.Free(t)), "--unsafe-no-fsync")
+	s.EtcdPeer = fmt.Sprintf("http://127.0.0.1:%d", ports.Free(t))
+	s.EtcdCommand = []string{etcds.Path(t, v.etcd()), "--data-dir=" + s.Data, "--listen-client-urls=" + s.Etcd, "--advertise-client-urls=" + s.Etcd,
+		"--listen-peer-urls=" + s.EtcdPeer, "--unsafe-no-fsync"}
+	run(t, at("etcd.log"), s.EtcdCommand[0], s.EtcdCommand[1:]...)
 	s.Flags = append([]string{"--etcd-servers=" + s.Etcd, fmt.Sprintf("--secure-port=%d", port), "--bind-address=127.0.0.1", "--advertise-address=10.0.0.11",
 		"--service-cluster-ip-range=10.96.0.0/16", "--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=" + at("sa.pub"),
 		"--service-account-signing-key-file=" + at("sa.key"), "--authorization-mode=RBAC", "--token-auth-file=" + at("tokens.csv"), "--endpoint-reconciler-type=none",

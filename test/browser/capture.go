@@ -33,6 +33,9 @@ func (b *Browser) Capture(name string) {
 	if width := query[int](b, "html", "return e.scrollWidth"); width > phoneWidth {
 		b.t.Errorf("%s: the page is %d px wide on a screen of %d px", name, width, phoneWidth)
 	}
+	if query[bool](b, "html", `return e.querySelector("#rights")?.checkVisibility() === false`) {
+		b.t.Errorf("%s: a phone does not show whether the session is read-only", name)
+	}
 	b.screenshot(name+"-phone.png", "light")
 	must(b, chromedp.EmulateViewport(desktopWidth, desktopHeight))
 }

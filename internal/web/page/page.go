@@ -17,7 +17,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/workflow"
-	"github.com/salvor-project/salvor/internal/workflow/monitor"
 )
 
 // Cluster is a cluster that the console shows.
@@ -40,18 +39,6 @@ type Cluster struct {
 // Key returns a cache key for something that a case can change. Every such key is replaced when a case
 // starts or ends, so that no page shows what was read before.
 func (c Cluster) Key(parts ...any) string { return fmt.Sprintf("%q %q %q", c.ID, c.era, parts) }
-
-// readEra identifies the cluster's latest case on this machine, and whether it has ended.
-func (c Cluster) readEra() string {
-	if c.Workflow == nil {
-		return ""
-	}
-	last, _ := monitor.LatestLocalCase(c.Workflow()) // the page reports an unreadable configuration
-	if last.Running {
-		return last.Name
-	}
-	return fmt.Sprint(last.Name, " ended ", last.Active.UnixNano())
-}
 
 // Command returns the shell command that runs salvor with args on this cluster.
 func (c Cluster) Command(args ...string) string {

@@ -26,6 +26,8 @@ type Site struct {
 	Base     string
 	Version  string
 	Sections []Section
+	// Loader looks for the cases of each Cluster that has a Workflow.
+	Loader *Loader
 	// Home is the ID of the cluster to open first. It is empty if the first section is global.
 	Home string
 	// Cluster returns the cluster with the given ID, or an error that wraps fs.ErrNotExist.
@@ -34,6 +36,8 @@ type Site struct {
 	MayAct func(*http.Request) bool
 	// Lang is the language until a reader chooses one. If it is empty, the browser's is used.
 	Lang i18n.Language
+
+	eras *eras
 }
 
 // Handler returns the handler of all pages and assets.
@@ -42,6 +46,7 @@ func (s Site) Handler() (http.Handler, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.eras = newEras(s.Loader)
 	mux := http.NewServeMux()
 	for _, section := range s.Sections {
 		templates, err := template.Must(shared.Clone()).ParseFS(section.Files, "*.html")
@@ -106,7 +111,7 @@ func (rt route) call(r *Request) (_ Response, err error) {
 		if r.Cluster, err = rt.site.Cluster(id); err != nil {
 			return Response{}, err
 		}
-		r.Cluster.era = r.Cluster.readEra()
+		r.Cluster.era = rt.site.eras.of(r.Cluster)
 	}
 	if !onlyReads(r.Request) && !r.MayAct {
 		return Response{}, i18n.WithHint(errReadOnly, "run the command in a terminal, or start the console with `--allow-actions`")

@@ -26,7 +26,7 @@ type Case struct {
 	Name string
 	// Active is the time of its last journal entry.
 	Active time.Time
-	// Stopped is true if it is not running, and has not finished or has failed its verification.
+	// Stopped is true if it is not running, and has not finished or has not passed its verification.
 	Running, Stopped bool
 }
 
@@ -74,6 +74,22 @@ func LatestLocalCase(w *workflow.Workflow) (Case, error) {
 	return localCase(w.Cases, cfg), nil
 }
 
+// LatestMirroredCase returns the cluster's latest case of the last day, as the hosts that respond have it. It
+// may have run on any machine.
+func LatestMirroredCase(ctx context.Context, w *workflow.Workflow) (Case, error) {
+	cfg, err := w.Config()
+	if err != nil {
+		return Case{}, err
+	}
+	fleet, err := w.Fleet(cfg)
+	if err != nil {
+		return Case{}, err
+	}
+	defer fleet.Close()
+	_, found := findMirroredCases(ctx, fleet)
+	return latest(append(found, Case{})...), nil
+}
+
 // localCase returns a cluster's latest case in parent. It skips what it cannot read, because a
 // damaged case must not hide the diagnosis.
 func localCase(parent string, cfg cluster.Config) Case {
@@ -85,7 +101,10 @@ func localCase(parent string, cfg cluster.Config) Case {
 		}
 	}
 	return newestCase(files, func(name string) Case {
-		var plan struct{ Config cluster.Config }
+		var plan struct {
+			Config cluster.Config
+			Undoes string
+		}
 		dir, err := casefile.Open(filepath.Join(parent, name))
 		if err != nil || dir.Read(casefile.PlanFile, &plan) != nil || !plannedFor(plan.Config, cfg) {
 			return Case{}
@@ -94,8 +113,9 @@ func localCase(parent string, cfg cluster.Config) Case {
 		journal, _ := casefile.ReadJournal(dir.Path(casefile.JournalFile))
 		c := caseOf(name, journal, running)
 		var verdict casefile.Verdict
-		if c.Name != "" && !running && dir.Read(casefile.VerdictFile, &verdict) == nil && !verdict.Passed {
-			c.Stopped = true // a run goes on after a step that may fail, so only the verdict shows that
+		_ = dir.Read(casefile.VerdictFile, &verdict)                          // there is none if the verification was interrupted
+		if c.Name != "" && !running && plan.Undoes == "" && !verdict.Passed { // a rollback or a cleanup is not verified
+			c.Stopped = true
 		}
 		return c
 	})

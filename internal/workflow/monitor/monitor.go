@@ -22,8 +22,11 @@ type Status struct {
 	due time.Time
 }
 
+// Expire makes the next observation due at once.
+func (s *Status) Expire() { s.due = time.Time{} }
+
 // Update returns the status that follows last, which may be the zero value. It contacts the hosts
-// only if an observation is due or a case has ended, so it can be called every second.
+// only if an observation is due, so it can be called every second.
 func Update(ctx context.Context, w *workflow.Workflow, last Status) (Status, error) {
 	cfg, err := w.Config()
 	if err != nil {
@@ -33,7 +36,7 @@ func Update(ctx context.Context, w *workflow.Workflow, last Status) (Status, err
 	if local.Running {
 		return Status{Observation: last.Observation, Case: local}, nil
 	}
-	if time.Now().Before(last.due) && !local.Active.After(last.Case.Active) {
+	if time.Now().Before(last.due) {
 		return last, nil
 	}
 	fleet, err := w.Fleet(cfg)

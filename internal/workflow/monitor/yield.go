@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -52,7 +53,10 @@ func withoutHashes(w workflow.Workflow) *workflow.Workflow {
 func yieldToCase(ctx context.Context, casesDir string, fleet *rpc.Fleet, read func(context.Context)) Case {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	finders, found := findCases(ctx, casesDir, fleet)
+	cfg := fleet.Config // a diagnosis may replace it
+	finders, found := findMirroredCases(ctx, fleet)
+	finders = slices.Insert(finders, 0, func(context.Context) Case { return localCase(casesDir, cfg) })
+	found = slices.Insert(found, 0, localCase(casesDir, cfg))
 	if c := latest(found...); c.Running {
 		return c
 	}
@@ -76,28 +80,25 @@ func yieldToCase(ctx context.Context, casesDir string, fleet *rpc.Fleet, read fu
 // caseFinder returns the latest case in one place.
 type caseFinder func(context.Context) Case
 
-// findCases returns a finder and its first result for this machine and each etcd host that responds.
-func findCases(ctx context.Context, casesDir string, fleet *rpc.Fleet) (finders []caseFinder, found []Case) {
+// findMirroredCases returns a finder and its first result for each control plane host that responds.
+func findMirroredCases(ctx context.Context, fleet *rpc.Fleet) (finders []caseFinder, found []Case) {
 	ctx, cancel := timelimit.WithTimeout(ctx, mirrorTimeout)
 	defer cancel()
-	cfg := fleet.Config // a diagnosis may replace it
 	var mu sync.Mutex
-	add := func(find caseFinder) {
-		c := find(ctx)
-		mu.Lock()
-		defer mu.Unlock()
-		finders, found = append(finders, find), append(found, c)
-	}
-	add(func(context.Context) Case { return localCase(casesDir, cfg) })
 	var logins sync.WaitGroup
 	for _, h := range fleet.Hosts() {
-		if h.Gone || !cfg.HasMember(h.Name) {
+		if h.Gone || !fleet.Config.IsControlPlane(h.Name) {
 			continue
 		}
 		logins.Go(func() {
-			if client, err := h.Client(ctx); err == nil { // otherwise the diagnosis reports the host
-				add(func(ctx context.Context) Case { return mirroredCase(ctx, client) })
+			client, err := h.Client(ctx)
+			if err != nil {
+				return // the diagnosis reports the host
 			}
+			c := mirroredCase(ctx, client)
+			mu.Lock()
+			defer mu.Unlock()
+			finders, found = append(finders, func(ctx context.Context) Case { return mirroredCase(ctx, client) }), append(found, c)
 		})
 	}
 	logins.Wait()

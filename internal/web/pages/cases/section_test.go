@@ -55,7 +55,7 @@ func wantPage(t *testing.T, dir casefile.Directory, cfg cluster.Config, path str
 		Transport: func(cluster.Host) (transport.Transport, error) { return nil, io.ErrClosedPipe }}
 	loader := page.NewLoader(t.Context())
 	defer loader.Close()
-	handler, err := page.Site{Sections: []page.Section{Section(loader, new(jobs.List))}, MayAct: func(*http.Request) bool { return true },
+	handler, err := page.Site{Loader: loader, Sections: []page.Section{Section(loader, new(jobs.List))}, MayAct: func(*http.Request) bool { return true },
 		Cluster: func(id string) (page.Cluster, error) {
 			return page.Cluster{ID: id, Workflow: func() *workflow.Workflow { return w }}, nil
 		}}.Handler()

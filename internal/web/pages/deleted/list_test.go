@@ -33,3 +33,15 @@ func TestSearch(t *testing.T) {
 		}
 	}
 }
+
+func TestLongListCanBeExpanded(t *testing.T) {
+	for limit, want := range map[int]string{0: "400", 400: "1600", maxExpanded: ""} {
+		l := limited[int]{limit: limit}
+		for i := range 7000 {
+			l.add(i)
+		}
+		if got := l.NextLimit(); len(l.Shown) != max(limit, maxShown) || got != want {
+			t.Errorf("limit %d: got %d rows and the next limit %q, want %q", limit, len(l.Shown), got, want)
+		}
+	}
+}

@@ -23,7 +23,7 @@ var files embed.FS
 func Section(loader *page.Loader, open *jobs.List) page.Section {
 	cache := page.NewCache[monitor.Status](loader, page.CacheLimits{Interval: time.Second, Entries: 16, Loads: 4})
 	listings := page.NewCache[backups.Points](loader, page.CacheLimits{Interval: time.Minute, Entries: 16, Loads: 4})
-	all := &statuses{last: map[string]monitor.Status{}}
+	all := &statuses{last: map[string]keyedStatus{}}
 	return sectionOf(open, func(c page.Cluster) page.Reading[monitor.Status] {
 		return cache.Get(c.Key(), func(ctx context.Context) (monitor.Status, error) { return all.update(ctx, c) })
 	}, func(c page.Cluster) page.Reading[backups.Points] {
@@ -48,17 +48,26 @@ func sectionOf(open *jobs.List, read func(page.Cluster) page.Reading[monitor.Sta
 // statuses holds the last status of each recently observed cluster, on which the next one depends.
 type statuses struct {
 	mu   sync.Mutex
-	last map[string]monitor.Status
+	last map[string]keyedStatus
+}
+
+// keyedStatus is a status with the cluster's cache key at that time.
+type keyedStatus struct {
+	monitor.Status
+	key string
 }
 
 func (all *statuses) update(ctx context.Context, c page.Cluster) (monitor.Status, error) {
 	all.mu.Lock()
-	maps.DeleteFunc(all.last, func(id string, s monitor.Status) bool { return id != c.ID && time.Since(s.Facts.At) > 15*time.Minute })
+	maps.DeleteFunc(all.last, func(id string, s keyedStatus) bool { return id != c.ID && time.Since(s.Facts.At) > 15*time.Minute })
 	last := all.last[c.ID]
 	all.mu.Unlock()
-	s, err := monitor.Update(ctx, c.Workflow(), last)
+	if last.key != c.Key() {
+		last.Expire()
+	}
+	s, err := monitor.Update(ctx, c.Workflow(), last.Status)
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	all.last[c.ID] = s
+	all.last[c.ID] = keyedStatus{s, c.Key()}
 	return s, err
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -41,7 +42,7 @@ func wantPageAt(t *testing.T, cfg cluster.Config, link string, want ...string) (
 	t.Helper()
 	loader := page.NewLoader(t.Context())
 	defer loader.Close()
-	handler, err := page.Site{Sections: []page.Section{Section(loader), deleted.Section(loader)}, MayAct: func(*http.Request) bool { return true },
+	handler, err := page.Site{Loader: loader, Sections: []page.Section{Section(loader), deleted.Section(loader)}, MayAct: func(*http.Request) bool { return true },
 		Cluster: func(id string) (page.Cluster, error) {
 			return page.Cluster{ID: id, Workflow: func() *workflow.Workflow { return workflowOf(cfg) }}, nil
 		}}.Handler()
@@ -138,4 +139,15 @@ func TestUndeleteFromPoint(t *testing.T) {
 	t.Run("a recreated object is listed", func(t *testing.T) {
 		wantPageAt(t, w.Config, link, "recreated since, possibly with different content (1)", ">replaced</a>", "Exists again")
 	})
+}
+
+func TestPrintedStartOfTheLogIsCovered(t *testing.T) {
+	second := time.Date(2027, 1, 5, 3, 0, 0, 0, time.UTC)
+	for from, want := range map[time.Time]time.Time{second: second, second.Add(time.Millisecond): second.Add(time.Second)} {
+		var v view
+		v.Covered = []backups.Period{{From: from, To: second.Add(time.Hour)}}
+		if got := v.CoveredFrom(); !got.Equal(want) {
+			t.Errorf("%s: got %s, want %s", from, got, want)
+		}
+	}
 }
