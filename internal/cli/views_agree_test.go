@@ -1,20 +1,27 @@
 package cli
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	democmd "github.com/salvor-project/salvor/internal/cli/command/demo"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/web/page"
 )
 
 // views maps the name of each view of an incident to its text.
@@ -26,7 +33,7 @@ func words(text string) string {
 }
 
 // agree checks that each of the named views has a phrase.
-func (v views) agree(t *testing.T, what, phrase string, names ...string) {
+func (v views) agree(t testing.TB, what, phrase string, names ...string) {
 	t.Helper()
 	for _, name := range names {
 		if !strings.Contains(words(v[name]), words(phrase)) {
@@ -36,7 +43,7 @@ func (v views) agree(t *testing.T, what, phrase string, names ...string) {
 }
 
 // deny checks that no view has a phrase.
-func (v views) deny(t *testing.T, what, phrase string) {
+func (v views) deny(t testing.TB, what, phrase string) {
 	t.Helper()
 	for name, text := range v {
 		if strings.Contains(words(text), phrase) {
@@ -54,26 +61,66 @@ func TestIntegrationEveryViewAgrees(t *testing.T) {
 			s := newFixture(t, scenario.Name)
 			s.brief = true
 			c := s.console(faults{})
-			v := views{"cluster page": c.Text("#headline") + c.Text("#main"), "diagnosis": s.salvor(faults{}, "diagnose").out}
-			var d diagnose.Diagnosis
-			check(t, json.Unmarshal([]byte(s.salvor(faults{}, "diagnose", "-o", "json").out), &d))
-			v.agree(t, "cause", d.Summary.String(), "diagnosis", "cluster page")
-			for _, advice := range d.FurtherAdvice() {
-				v.agree(t, "advice", advice.Text.String(), "diagnosis", "cluster page")
+			v, d := s.diagnoseInViews(c)
+			if want := democmd.Expectations()[scenario.Name]; d.Scenario != want.Scenario {
+				t.Errorf("got the scenario %s, want %s", d.Scenario, want.Scenario)
 			}
-			if d.Scenario != diagnose.CertsExpired { // which no recovery repairs
-				s.recoverInViews(c, v, d)
-				s.checkViewsOfRecovery(t, v, d)
+			s.recoverInViews(c, v, d, s.recoverArgs()...)
+			s.checkLedger()
+			v.checkLoss(t, s.after.Newer)
+			v.checkEvents(t, s.load(), d)
+			v.checkPhases(t, s.load())
+			if d.Scenario != diagnose.CertsExpired { // a renewal has no source, and its report is that of a task
+				s.checkSource(v, d)
+				s.checkOutage(v)
 			}
-			v.deny(t, "a count of unread facts", "facts could not be read")
-			v.deny(t, "an empty count", "Only 0 of")
 		})
+	}
+	t.Run("all-lost with a vault", testViewsOfAVault)
+}
+
+// testViewsOfAVault uses the console's demo, whose source is a backup with the shipped log.
+func testViewsOfAVault(t *testing.T) {
+	t.Parallel()
+	s := &fixture{t: t, dir: t.TempDir(), brief: true}
+	c := startWebCommand(t, faults{}, "demo", "--console", "--scenario", "all-lost", "--objects", "100", "--dir", s.dir)
+	v, d := s.diagnoseInViews(c)
+	s.recoverInViews(c, v, d, "recover", "--accept-loss", "unknown")
+	s.checkSource(v, d)
+	v.deny(t, "source", s.load().Plan.Source.ID) // the path of the fetched copy
+	v.checkEvents(t, s.load(), d)
+
+	acks := readAcks(t, s.path("cluster", "ledger.jsonl"))
+	highest := slices.MaxFunc(acks, func(a, b ack) int { return cmp.Compare(a.Revision, b.Revision) }).Revision
+	lost := int(max(0, highest-s.load().Plan.Source.Revision.Value))
+	if lost > 0 {
+		v.deny(t, "loss", "Nothing is lost")
+	}
+	for name, text := range v {
+		for _, figure := range regexp.MustCompile(`at least (\d+) revision`).FindAllStringSubmatch(words(text), -1) {
+			if n, _ := strconv.Atoi(figure[1]); n > lost {
+				t.Errorf("the %s says %q, but the ledger has %d", name, figure[0], lost)
+			}
+		}
 	}
 }
 
+// diagnoseInViews returns the views of the broken cluster, and checks their cause and advice.
+func (s *fixture) diagnoseInViews(c *webConsole) (v views, d diagnose.Diagnosis) {
+	c.WaitFor("#headline")
+	v = views{"cluster page": c.Text("#main"), "diagnosis": s.salvor(faults{}, "diagnose").out}
+	check(s.t, json.Unmarshal([]byte(s.salvor(faults{}, "diagnose", "-o", "json").out), &d))
+	v.agree(s.t, "cause", d.Summary.String(), "diagnosis", "cluster page")
+	v.agree(s.t, "next step", "salvor "+d.Step.Salvor.Words()[0], "diagnosis", "cluster page")
+	for _, advice := range d.FurtherAdvice() {
+		v.agree(s.t, "advice", advice.Text.String(), "diagnosis", "cluster page")
+	}
+	return v, d
+}
+
 // recoverInViews recovers the cluster, and adds the views of that.
-func (s *fixture) recoverInViews(c *webConsole, v views, d diagnose.Diagnosis) {
-	v["plan"], v["result"], _ = strings.Cut(s.must(exit.OK, s.recoverArgs()...).out, "Verification PASSED")
+func (s *fixture) recoverInViews(c *webConsole, v views, d diagnose.Diagnosis, args ...string) {
+	v["plan"], v["result"], _ = strings.Cut(s.must(exit.OK, args...).out, "Verification PASSED")
 	c.visit("cluster")
 	if headline := c.Text("#headline"); strings.Contains(words(headline), words(d.Summary.String())) {
 		s.t.Errorf("after the recovery, the cluster page shows the outage: %s", headline)
@@ -82,30 +129,37 @@ func (s *fixture) recoverInViews(c *webConsole, v views, d diagnose.Diagnosis) {
 	c.WaitFor("#verdict")
 	c.Eval(`document.querySelectorAll("#loss-details").forEach((e) => { e.open = true })`)
 	v["case page"] = c.Text("#main")
-	if green := c.Eval(`document.querySelector("#verdict.ok") !== null`) == true; green == (s.after.Newer > 0) {
-		s.t.Errorf("the banner is green: %t, although %d writes are lost", green, s.after.Newer)
-	}
+	v["banner's color"] = fmt.Sprint(c.Eval(`document.querySelector("#verdict").className`))
+	v["console's report"] = fmt.Sprint(c.Eval(`fetch(document.querySelector("#download-report").href).then((r) => r.text())
+		.then((html) => html.replace(/<style[^]*?<\/style>/g, "").replace(/<[^>]*>/g, ""))`))
 	markdown, err := os.ReadFile(s.newestCase().Path("report.md"))
 	check(s.t, err)
 	v["report"] = string(markdown)
 }
 
-func (s *fixture) checkViewsOfRecovery(t *testing.T, v views, d diagnose.Diagnosis) {
-	c := s.load()
-	s.checkLedger()
-	v.agree(t, "cause", d.Summary.String(), "plan", "report")
-	v.agree(t, "outcome", "Recovered and verified.", "result", "case page", "report")
-	if chosen, _ := d.Chosen(); chosen.ID != c.Plan.Source.Name() {
-		t.Errorf("the diagnosis recommends %s, but the plan uses %s", chosen.ID, c.Plan.Source.Name())
-	}
-	v.agree(t, "source", c.Plan.Source.Name(), "plan", "case page", "report")
-	if lost := s.after.Newer; lost > 0 {
-		v.agree(t, "loss", fmt.Sprintf("at least %d revision", lost), "diagnosis", "cluster page", "plan", "case page", "report")
-		v.agree(t, "loss", "Acknowledged writes were lost", "result", "case page", "report")
-		v.deny(t, "loss", "Nothing is lost")
-	} else {
+// checkLoss compares the views with the number of acknowledged writes that are missing.
+func (v views) checkLoss(t testing.TB, lost int) {
+	if lost == 0 {
+		v.agree(t, "loss", "banner ok", "banner's color")
 		v.deny(t, "loss", "LOSS:")
+		v.deny(t, "loss", "writes were lost")
+		return
 	}
+	v.agree(t, "loss", "banner warning", "banner's color")
+	v.agree(t, "loss", fmt.Sprintf("at least %d revision", lost), "diagnosis", "cluster page", "plan", "case page", "report", "console's report")
+	v.agree(t, "loss", "Acknowledged writes were lost", "result", "case page", "report", "console's report")
+	v.deny(t, "loss", "Nothing is lost")
+}
+
+// checkEvents checks the cause and the outcome, and that no view has an event that did not happen.
+func (v views) checkEvents(t testing.TB, c casefile.Case, d diagnose.Diagnosis) {
+	v.agree(t, "cause", d.Summary.String(), "plan")
+	if c.Plan.Task == "" {
+		v.agree(t, "cause", d.Summary.String(), "report")
+		v.agree(t, "outcome", "Recovered and verified.", "result", "case page", "report", "console's report")
+	}
+	v.deny(t, "a count of unread facts", "facts could not be read")
+	v.deny(t, "an empty count", "Only 0 of")
 	if c.Plan.HasStep(action.KindDefragment) {
 		v.agree(t, "advice", "compact, defragment", "diagnosis", "cluster page")
 		v.deny(t, "advice", "full of live data")
@@ -115,29 +169,75 @@ func (s *fixture) checkViewsOfRecovery(t *testing.T, v views, d diagnose.Diagnos
 	}
 	if d.Scenario == diagnose.AllLost {
 		v.deny(t, "old data", "were renamed")
+		v.deny(t, "old data", "the old ones are kept")
 	}
-	s.checkDurations(t, v, c)
 }
 
-// checkDurations checks that the report has one length of the outage, and that the journal bears it out, and that
-// the case page has the same phases.
-func (s *fixture) checkDurations(t *testing.T, v views, c casefile.Case) {
-	outage := regexp.MustCompile(`The outage lasted at least (.+?), from .+? to ([\d-]+ [\d:]+)`).FindStringSubmatch(v["report"])
-	if wasDown := !c.Diagnosis.HasQuorum() || c.Diagnosis.Scenario == diagnose.NoSpace; (outage != nil) != wasDown {
-		t.Errorf("the report has the outage %q, want one: %t", outage, wasDown)
-	} else if wasDown {
-		v.agree(t, "outage", "≥ "+outage[1], "report")
-		for _, e := range c.Journal {
-			restoresService := e.Step.Kind() == action.KindStartMember || e.Step.Kind() == action.KindDisarmAlarm
-			if at := e.At.UTC().Format(time.DateTime); restoresService && e.Event == casefile.EventStarted {
-				if outage[2] < at {
-					t.Errorf("the outage ends at %s, but step %s began at %s", outage[2], e.Step, at)
-				}
-				break
-			}
+// checkPhases checks that the views have the same phases, and that the console has the journal's durations.
+func (v views) checkPhases(t testing.TB, c casefile.Case) {
+	for _, phase := range report.TimelineOf(*c.Plan, c.Journal, time.Time{}).Phases {
+		v.agree(t, "phase", phase.Title.String(), "case page", "report")
+		v.agree(t, "phase", fmt.Sprintf("%s · %d/%d", page.Duration(phase.Duration()), phase.Done, len(phase.Steps)), "case page")
+	}
+}
+
+// checkSource checks that the recommended source was used, and has one name.
+func (s *fixture) checkSource(v views, d diagnose.Diagnosis) {
+	source := s.load().Plan.Source
+	if chosen, _ := d.Chosen(); chosen.ID != source.Name() {
+		s.t.Errorf("the diagnosis recommends %s, but the plan uses %s", chosen.ID, source.Name())
+	}
+	if want := s.after.Survivor; want != "" && source.Member != want && source.DB != want {
+		s.t.Errorf("the source is %s, but %s had all the data", source.Name(), want)
+	}
+	v.agree(s.t, "source", source.Name(), "plan", "case page", "report", "console's report")
+	if source.Kind != selection.FromQuorum && source.Kind != selection.FromDisks { // these need no choice
+		v.agree(s.t, "source", source.Name(), "diagnosis", "cluster page")
+	}
+}
+
+// ack is an acknowledged write in a ledger.
+type ack struct {
+	Op       string
+	Revision int64
+	At       time.Time
+}
+
+func readAcks(t testing.TB, ledger string) (all []ack) {
+	text, err := os.ReadFile(ledger)
+	check(t, err)
+	for line := range bytes.Lines(text) {
+		var a ack
+		if json.Unmarshal(line, &a) == nil && a.Op == "ack" { // the last line may be incomplete
+			all = append(all, a)
 		}
 	}
-	for _, phase := range report.TimelineOf(*c.Plan, c.Journal, c.Verdict.At).Phases {
-		v.agree(t, "phase", phase.Title.String(), "case page", "report")
+	return all
+}
+
+// checkOutage checks that the reports have an outage exactly if the ledger has one, with one length, which the
+// writer's pause bears out.
+func (s *fixture) checkOutage(v views) {
+	c, acks := s.load(), readAcks(s.t, s.cluster.LedgerPath())
+	next := slices.IndexFunc(acks, func(a ack) bool { return a.At.After(c.Diagnosis.At) })
+	paused, resumed := acks[next-1].At, acks[next].At
+	repair := slices.IndexFunc(c.Journal, func(e casefile.Entry) bool {
+		return e.Step.Kind() == action.KindStartMember || e.Step.Kind() == action.KindDisarmAlarm
+	})
+	outage := regexp.MustCompile(`The outage lasted at least (.+?), from .+? to ([\d-]+ [\d:]+)`).FindStringSubmatch(v["report"])
+	if wasDown := resumed.After(c.Journal[repair].At); (outage != nil) != wasDown {
+		s.t.Fatalf("the report has the outage %q, but writes paused from %s to %s", outage, paused, resumed)
+	} else if !wasDown {
+		return
+	}
+	v.agree(s.t, "outage", outage[0], "console's report")
+	v.agree(s.t, "outage", "≥ "+outage[1], "report", "console's report")
+	length, err := time.ParseDuration(strings.NewReplacer(" ", "", "min", "m").Replace(outage[1]))
+	check(s.t, err)
+	if pause := resumed.Sub(paused); length.Truncate(time.Second) > pause.Round(time.Second) {
+		s.t.Errorf("the outage is said to have lasted at least %s, but writes paused for %s", length, pause)
+	}
+	if began := c.Journal[repair].At.UTC().Format(time.DateTime); outage[2] < began {
+		s.t.Errorf("the outage ends at %s, but step %s began at %s", outage[2], c.Journal[repair].Step, began)
 	}
 }

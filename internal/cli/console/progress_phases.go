@@ -62,7 +62,7 @@ func newPhaseTracker(p plan.Plan, o report.Options) phaseTracker {
 func (t phaseTracker) record(u run.Update) *phaseProgress {
 	x := t.of[u.Step.ID]
 	if x.last = time.Now(); x.began.IsZero() {
-		x.began = x.last.Add(-u.Elapsed)
+		x.began = x.last // as in the journal, from which the report takes its durations
 	}
 	if u.Event != casefile.EventSkipped {
 		t.settleNeeds(u.Step)

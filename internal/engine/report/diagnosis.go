@@ -97,7 +97,7 @@ func (s *screen) candidates(d diagnose.Diagnosis) {
 		return
 	}
 	s.heading(i18n.Textf("POSSIBLE DATA SOURCES"))
-	for _, c := range d.Candidates {
+	for _, c := range namedSources(d.Candidates) {
 		s.item(candidateMark(c), c.ID)
 		s.detail(s.o.candidateSummary(c, d.At))
 		s.detail(s.o.text(c.Why))

@@ -230,7 +230,7 @@ func (b *briefDiagnosis) sourcesMatter() bool { return b.d.Level.Data != diagnos
 
 // bestSources returns the recommended source, and the best of the others.
 func (b *briefDiagnosis) bestSources() []selection.Candidate {
-	all := b.d.Candidates
+	all := namedSources(b.d.Candidates)
 	if i := slices.IndexFunc(all, func(c selection.Candidate) bool { return c.Chosen }); i > 0 {
 		all = slices.Concat(all[i:i+1], all[:i], all[i+1:])
 	}
@@ -241,7 +241,7 @@ func (b *briefDiagnosis) bestSources() []selection.Candidate {
 }
 
 func (b *briefDiagnosis) drawSources(s *screen) {
-	all, shown := b.d.Candidates, b.bestSources()
+	all, shown := namedSources(b.d.Candidates), b.bestSources()
 	if len(all) == 0 {
 		return
 	}

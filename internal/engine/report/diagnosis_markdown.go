@@ -45,7 +45,7 @@ func DiagnosisMarkdown(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Opt
 		}
 	}
 	var candidates []string
-	shown, more := limitCandidates(d.Candidates, maxOnPage)
+	shown, more := limitCandidates(namedSources(d.Candidates), maxOnPage)
 	for _, c := range shown {
 		line := joinCells(append([]string{c.ID}, o.candidateCells(c, d.At)...)) + " · " + o.text(c.Why)
 		candidates = append(candidates, line)

@@ -88,7 +88,7 @@ func OutlineDiagnosis(d diagnose.Diagnosis, f cluster.Facts, o Options) Diagnosi
 		for _, c := range b.bestSources() {
 			out.Sources = append(out.Sources, SourceOutline{c, o.candidateSummary(c, d.At)})
 		}
-		out.MoreSources = len(d.Candidates) - len(out.Sources)
+		out.MoreSources = len(namedSources(d.Candidates)) - len(out.Sources)
 	}
 	for _, a := range d.Allowed {
 		out.Allowed = append(out.Allowed, o.abridged(a.Text))

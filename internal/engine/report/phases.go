@@ -149,7 +149,7 @@ func phaseNames(p plan.Plan) map[action.Kind]i18n.Text {
 	add(i18n.Textf("Stop etcd"), action.KindStopMember)
 	add(i18n.Textf("Save the data that the start could overwrite"), action.KindSalvage)
 	add(i18n.Textf("Copy files between hosts"), action.KindCopyFiles)
-	add(i18n.Textf("Replace the data dirs; the old ones are kept"), action.KindSetAside, action.KindPutInPlace)
+	add(i18n.Textf("Replace the data dirs; any old ones are kept"), action.KindSetAside, action.KindPutInPlace)
 	add(i18n.Textf("Start etcd"), action.KindStartMember)
 	add(i18n.Textf("Start any stopped control plane components"), action.KindEnableComponent)
 	add(i18n.Textf("Restart control plane components"), action.KindRestartComponent)

@@ -83,6 +83,30 @@ func TestOutageLastsUntilAResumedRunStartsTheMembers(t *testing.T) {
 	}
 }
 
+func TestOutageEndsWhenAQuorumHasStarted(t *testing.T) {
+	c := majorityPassed()
+	var started []time.Time
+	for _, e := range c.Journal {
+		if e.Event == casefile.EventDone && e.Step.Kind() == action.KindStartMember {
+			started = append(started, e.At)
+		}
+	}
+	c.Plan.Steps = slices.DeleteFunc(c.Plan.Steps, func(s plan.Step) bool { return s.Action.Kind() == action.KindAwaitAPI })
+	b := builder{c: c, outcome: OutcomeOf(c), runs: groupRuns(c.Journal), doc: new(Report(c, Options{}))}
+	if got := b.outageEnd(); len(started) != 3 || !got.Equal(started[1]) {
+		t.Errorf("got the end %s, want the second of %v", got, started)
+	}
+}
+
+func TestHealthyClusterHasSomethingToDoBesideAPlan(t *testing.T) {
+	c := majorityPassed()
+	c.Diagnosis = new(diagnose.Diagnose(stories.Serving().Facts))
+	text := string(render(t, Report(c, Options{}).Markdown))
+	if summary := c.Diagnosis.Summary.String(); !strings.Contains(summary, "nothing to recover") || strings.Contains(text, summary) {
+		t.Errorf("want the report without %q:\n%s", summary, text)
+	}
+}
+
 type wordingCase struct {
 	c casefile.Case
 	// phrases must be in the report, or must not if they start with "!".
@@ -123,9 +147,9 @@ func wordingCases() map[string]wordingCase {
 		"unreachable":   {unreachable, []string{"Too little could be observed", "!could not create"}},
 		"velero":        {velero, []string{"velero restore describe", "!salvor case rollback", "!can be resumed"}},
 		"undo velero":   {veleroRollback, []string{"does not remove", "!Restore with Velero"}},
-		"long":          {longOutage(), []string{"at least 48 s", "3 h before the diagnosis", "Last exit of member cp-2", "MISSED if counted from the first evidence"}},
+		"long":          {longOutage(), []string{"at least 47 s", "3 h before the diagnosis", "Last exit of member cp-2", "MISSED if counted from the first evidence"}},
 		"skewed":        {skewed, []string{"began at an unknown time", "!Last exit", "met if counted from the diagnosis."}},
-		"healthy":       {healthy, []string{"found no failure", "at least 7.6 s", "The plan stopped etcd", "!unknown time"}},
+		"healthy":       {healthy, []string{"found no failure", "at least 6.4 s", "The plan stopped etcd", "!unknown time"}},
 		"unwatched":     {unwatched, []string{"at least 46 s", "The result is not verified"}},
 		"failed":        {failedCase(), []string{"does not record a verified recovery", "If it completes", "!were renamed"}},
 		"diagnosis":     {certsExpired(), []string{"15 min 2 s before the diagnosis", "`salvor cluster certs`", "!lasted"}},

@@ -148,7 +148,7 @@ func (o Options) candidateTable(d diagnose.Diagnosis) (t Table, more int) {
 		o.sayf("candidate"), o.sayf("revision"), o.sayf("age"),
 		o.sayf("integrity"), o.sayf("loss"), o.sayf("reason"),
 	}}
-	shown, more := limitCandidates(d.Candidates, maxOnPage)
+	shown, more := limitCandidates(namedSources(d.Candidates), maxOnPage)
 	for _, c := range shown {
 		cells := append([]string{c.ID}, o.candidateCells(c, d.At)...)
 		t.Rows = append(t.Rows, Row{candidateMark(c), append(cells, o.text(c.Why))})

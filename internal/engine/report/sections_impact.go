@@ -65,7 +65,7 @@ func (t builder) outageEnd() (end time.Time) {
 	restored := firstDone(*t.c.Plan, t.c.Journal, kind)
 	for n, r := range t.runs {
 		if !restored.IsZero() && !restored.After(r.Last) {
-			return restored
+			return cmp.Or(t.etcdReturned(r, kind, restored), restored)
 		}
 		if i := slices.IndexFunc(r.Attempts, t.mayRestoreService); i >= 0 && !t.stayedDownAfter(n) {
 			return cmp.Or(r.Attempts[i].Started, r.Attempts[i].Ended)
@@ -73,6 +73,26 @@ func (t builder) outageEnd() (end time.Time) {
 		end = r.Last
 	}
 	return end
+}
+
+// etcdReturned returns when a run completed the step after which etcd could accept writes, or the zero time.
+// The check that confirms it can come much later, because the other members are started first.
+func (t builder) etcdReturned(r Run, check action.Kind, confirmed time.Time) time.Time {
+	var ends []time.Time
+	for _, a := range r.Attempts {
+		if t.mayRestoreService(a) && a.Result == ResultDone && !a.Ended.After(confirmed) {
+			ends = append(ends, a.Ended)
+		}
+	}
+	if check == action.KindAwaitAPI || len(ends) == 0 {
+		return time.Time{}
+	}
+	slices.SortFunc(ends, time.Time.Compare)
+	if t.c.Plan.ServesFirst() {
+		return ends[0]
+	}
+	beyondQuorum := (len(t.c.Plan.Expect.Members) - 1) / 2
+	return ends[max(0, len(ends)-1-beyondQuorum)]
 }
 
 func (t builder) mayRestoreService(a Attempt) bool {

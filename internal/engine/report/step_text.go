@@ -18,12 +18,22 @@ func StepText(a action.Action) i18n.Text {
 	case action.EditFiles:
 		return editText(a)
 	case action.MakeObjects:
-		existing := slices.DeleteFunc(slices.Clone(a.Objects), func(o recreate.Item) bool { return o.Change != recreate.Replaced && o.Change != recreate.Merged })
-		if n := len(existing); n > 0 {
-			return i18n.Textf("Recreate deleted objects (%d) and overwrite existing ones (%d), which are saved in %s", len(a.Objects)-n, n, a.Aside)
+		if n := recreate.CountOverwritten(a.Objects); n > 0 {
+			return overwriteText(len(a.Objects), n, a.Aside)
+		}
+	case action.MakeListedObjects:
+		if n := a.List.Overwritten; n > 0 {
+			return overwriteText(a.List.Count, n, a.Aside)
 		}
 	}
 	return a.Text()
+}
+
+func overwriteText(all, overwritten int, aside string) i18n.Text {
+	if all == overwritten {
+		return i18n.Textf("Overwrite existing objects (%d), which are saved in %s", all, aside)
+	}
+	return i18n.Textf("Recreate deleted objects (%d) and overwrite existing ones (%d), which are saved in %s", all-overwritten, overwritten, aside)
 }
 
 // phaseText is StepText without the internal details, such as the address that a kubelet uses for a while.

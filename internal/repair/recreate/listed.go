@@ -11,6 +11,8 @@ import (
 type List struct {
 	// Count is the number of objects.
 	Count int `json:"count"`
+	// Overwritten is how many of them exist already, and are replaced or merged.
+	Overwritten int `json:"overwritten,omitempty"`
 	// Pages has the SHA-256 of each page, which is a JSON array of objects to write.
 	Pages []string `json:"pages"`
 	// CustomKinds are the kinds of the custom resources to create, each with its API group.
@@ -40,7 +42,7 @@ const pageItems = 2000
 
 // NewList passes each page of items to store, and returns the List that refers to them.
 func NewList(items []Item, store func(page []byte) error) (List, error) {
-	list := List{Count: len(items), CustomKinds: CustomKinds(items)}
+	list := List{Count: len(items), Overwritten: CountOverwritten(items), CustomKinds: CustomKinds(items)}
 	for chunk := range slices.Chunk(items, pageItems) {
 		page, err := json.Marshal(chunk)
 		if err != nil {
@@ -52,6 +54,16 @@ func NewList(items []Item, store func(page []byte) error) (List, error) {
 		list.Pages = append(list.Pages, Digest(page))
 	}
 	return list, nil
+}
+
+// CountOverwritten returns the number of items that replace an existing object, or are merged into one.
+func CountOverwritten(items []Item) (n int) {
+	for _, i := range items {
+		if i.Change == Replaced || i.Change == Merged {
+			n++
+		}
+	}
+	return n
 }
 
 // CustomKinds returns the sorted kinds of the custom resources that items create, as KIND.GROUP.
