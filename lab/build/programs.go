@@ -23,6 +23,7 @@ const (
 	Velero     = "1.18.3"
 	veleroAWS  = "1.14.3"
 	argoCD     = "3.2.11"
+	flannel    = "0.28.10"
 	versitygw  = "1.8.0"
 	ownVersion = "1" // version of the lab's pause and web binaries; increment it to rebuild them
 
@@ -82,6 +83,8 @@ func programs() map[string]program {
 				" -X sigs.k8s.io/controller-runtime/pkg/metrics/server.DefaultBindAddress=127.0.0.1:0"}
 	}
 	all["k3s"] = k3sProgram()
+	all["flanneld"] = program{cache: "flannel-" + flannel, dir: "lab/modules/flannel", pkg: "github.com/flannel-io/flannel",
+		gcflags: unoptimized, ldflags: "-s -w", tags: "netgo,osusergo", cgo: true}
 	all["argocd"] = program{cache: "argocd-" + argoCD, dir: "lab/modules/argocd", pkg: "github.com/argoproj/argo-cd/v3/cmd",
 		gcflags: unoptimized, ldflags: "-s -w"}
 	return all

@@ -17,6 +17,7 @@ func TestVersionsMatchTheModules(t *testing.T) {
 		{"argocd", "github.com/argoproj/argo-cd/v3", argoCD},
 		{"k3s", "github.com/k3s-io/k3s", k3sModule},
 		{"coredns", "github.com/coredns/coredns", CoreDNS},
+		{"flanneld", "github.com/flannel-io/flannel", flannel},
 		{"velero", "github.com/vmware-tanzu/velero", Velero},
 		{"velero-plugin-for-aws", "github.com/vmware-tanzu/velero-plugin-for-aws", veleroAWS},
 		{"versitygw", "github.com/versity/versitygw", versitygw},
