@@ -56,7 +56,7 @@ func (p Plan) KeepingData(f cluster.Facts, d diagnose.Diagnosis) (Plan, error) {
 	for _, m := range p.Config.Members {
 		seen := in.memberFacts(m.Name)
 		i := p.firstStart(m, seen.Process.Value.Running)
-		if i < 0 || !mayHaveFiles(seen.Disk) || in.sharesLogWithQuorum(m) {
+		if i < 0 || !mayHaveData(seen.Disk) || in.sharesLogWithQuorum(m) {
 			continue
 		}
 		save, warning := in.saveData(m)
@@ -69,10 +69,11 @@ func (p Plan) KeepingData(f cluster.Facts, d diagnose.Diagnosis) (Plan, error) {
 	return p.sealed()
 }
 
-// mayHaveFiles reports whether a member has a db and a WAL, or whether reading them has only taken too long.
-func mayHaveFiles(disk cluster.Known[cluster.DataDir]) bool {
-	timedOut := slices.Contains([]cluster.Reason{disk.Reason, disk.Value.DB.Reason, disk.Value.Log.Reason}, cluster.ReasonSilent)
-	return timedOut || disk.Value.DB.OK && disk.Value.Log.OK
+// mayHaveData reports whether a member has a db, or whether reading its files has only taken too long.
+func mayHaveData(disk cluster.Known[cluster.DataDir]) bool { return disk.Value.DB.OK || timedOut(disk) }
+
+func timedOut(disk cluster.Known[cluster.DataDir]) bool {
+	return slices.Contains([]cluster.Reason{disk.Reason, disk.Value.DB.Reason, disk.Value.Log.Reason}, cluster.ReasonSilent)
 }
 
 // firstStart returns the index of the first step that can start a member while it is stopped, or -1.
@@ -93,7 +94,11 @@ func (p Plan) firstStart(m cluster.Member, running bool) int {
 // saveData returns the action that saves the data of a stopped member, and the warning that explains it.
 func (in *inputs) saveData(m cluster.Member) (action.Salvage, i18n.Text) {
 	out := in.caseFile(m.Host, "kept-"+m.Name+".db")
-	return action.Salvage{DB: m.DB(), WALDir: m.WAL(), Out: out}, i18n.New(savesData,
+	save := action.Salvage{DB: m.DB(), WALDir: m.WAL(), Out: out}
+	if disk := in.memberFacts(m.Name).Disk; disk.OK && !disk.Value.Log.OK && !timedOut(disk) {
+		save.WALDir = ""
+	}
+	return save, i18n.New(savesData,
 		"The WAL of %s does not show that the other members have its data, so that is saved as %s before the member starts.", m.Name, out)
 }
 

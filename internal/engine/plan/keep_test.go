@@ -69,6 +69,8 @@ func TestTaskSavesDataBeforeItStartsAMember(t *testing.T) {
 	restart := plan.OneAfterAnother("hm3", action.StopMember{Member: "m3"}, action.StartMember{Member: "m3"})
 	unread := stories.Serving().Dead("m3")
 	unread.Member("m3").Disk = cluster.Unknown[cluster.DataDir]("timed out").WithReason(cluster.ReasonSilent)
+	withoutWAL := stories.Serving().Dead("m3")
+	withoutWAL.Member("m3").Disk.Value.Log = cluster.Unknown[cluster.Log]("the WAL directory does not exist")
 	for name, c := range map[string]struct {
 		world  *stories.World
 		steps  []plan.Step
@@ -82,6 +84,7 @@ func TestTaskSavesDataBeforeItStartsAMember(t *testing.T) {
 		"no start":              {stories.Serving().Dead("m3"), restart[:1], true, nil},
 		"another's start":       {stories.Serving().Dead("m3"), plan.OneAfterAnother("hm2", action.StartMember{Member: "m2"}), true, nil},
 		"files that are unread": {unread, restart, false, []plan.StepID{"stop-member@hm3"}},
+		"a db without a WAL":    {withoutWAL, restart, false, []plan.StepID{"stop-member@hm3"}},
 		"a member that runs":    {stories.Serving(), restart, true, nil},
 	} {
 		d := diagnose.Diagnose(c.world.Facts)
@@ -104,6 +107,8 @@ func TestTaskSavesDataBeforeItStartsAMember(t *testing.T) {
 		case c.saveAfter == nil:
 		case !saves || save.Optional || !slices.Equal(save.Needs, c.saveAfter) || !slices.Equal(start.Needs, []plan.StepID{save.ID}) || len(p.Warnings) != 1:
 			t.Errorf("%s: got %+v with warnings %v, want the start to wait for a copy of the db", name, p.Steps, p.Warnings)
+		case (save.Action.(action.Salvage).WALDir == "") != (c.world == withoutWAL):
+			t.Errorf("%s: got %+v, want the WAL replayed unless it is missing", name, save.Action)
 		}
 		if err := before.VerifyID(); err != nil {
 			t.Errorf("%s: the original plan was changed: %v", name, err)
