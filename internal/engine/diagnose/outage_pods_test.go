@@ -21,6 +21,9 @@ func noSandbox(node string, attempts int) func(*cluster.Workloads) {
 
 func TestHealthyMeansThatPodsWork(t *testing.T) {
 	noServices := func(x *cluster.Workloads) { x.ServiceIP.Error, x.DNS.Error = "i/o timeout", "i/o timeout" }
+	behindPolicy := func(x *cluster.Workloads) {
+		x.HasPolicies, x.DNS.Error, x.DNSPods.Value[0].Error = true, "i/o timeout", "i/o timeout"
+	}
 	crashes := func(link cluster.LinkName, node string) func(*cluster.Workloads) {
 		return func(x *cluster.Workloads) {
 			x.AddOns = []cluster.AddOnPod{{Link: link, Pod: "net/agent-1", Node: node, Failure: "CrashLoopBackOff", Error: "bad subnet"}}
@@ -41,9 +44,10 @@ func TestHealthyMeansThatPodsWork(t *testing.T) {
 		"a control plane that runs no pods": {withPods().EachWorkloads(noServices).EachWorkloads(func(x *cluster.Workloads) {
 			x.HasPods, x.UsesPodNetwork, x.DNSPods.Value[0].Error = false, false, "no route to host"
 		}), diagnose.Healthy, "nothing to recover", ""},
-		"a policy admits only pods to DNS": {withPods().EachWorkloads(func(x *cluster.Workloads) {
-			x.HasPolicies, x.DNS.Error, x.DNSPods.Value[0].Error = true, "i/o timeout", "i/o timeout"
+		"a policy admits only pods to DNS": {withPods().EachWorkloads(behindPolicy).EachWorkloads(func(x *cluster.Workloads) {
+			x.FromPods = cluster.NodeRequest{Address: "10.96.0.10"}
 		}), diagnose.Healthy, "nothing to recover", ""},
+		"a policy may hide that DNS is down": {withPods().EachWorkloads(behindPolicy), diagnose.Unreachable, "", "salvor diagnose --verbose"},
 		"the DNS Service is deleted": {withPods().EachWorkloads(func(x *cluster.Workloads) {
 			x.DNSService, x.DNS.Error, x.DNSPods = "", "i/o timeout", cluster.Known[[]cluster.NodeRequest]{}
 		}), diagnose.Degraded, "which no Service has", "salvor cluster changes"},

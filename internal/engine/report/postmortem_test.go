@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
@@ -195,17 +194,6 @@ func TestRootCauseHasNoInstructions(t *testing.T) {
 		text := strings.Join(lines, "\n")
 		if found := instruction.FindString(text); found != "" || (text == "") != (d.Scenario == diagnose.Healthy) {
 			t.Errorf("%s: want a root cause without instructions such as %q, got:\n%s", name, found, text)
-		}
-	}
-}
-
-func TestHintsAreRemovedFromChineseEvidence(t *testing.T) {
-	for want, evidence := range map[string]i18n.Text{
-		"成员 31": i18n.Textf("%s and %s both lead to member %s; check clientURLs", "m1", "m2", "31"),
-		"T）":    i18n.Textf("%s; a signal or a debugger has stopped it (state T), and `kill -CONT %d` resumes it", "m1", 7),
-	} {
-		if got := (Options{Lang: i18n.Chinese}).withoutHint(evidence); !strings.HasSuffix(got, want) {
-			t.Errorf("%q does not end in %q", got, want)
 		}
 	}
 }

@@ -76,7 +76,7 @@ func (o Options) evidenceLines(same []rules.Finding, explain func(rules.Finding)
 	subjects := map[string][]string{}
 	for _, f := range same {
 		for _, evidence := range explain(f) {
-			line := o.withoutHint(evidence)
+			line := o.text(evidence)
 			lines, subjects[line] = append(lines, line), append(subjects[line], f.Subject)
 		}
 	}
@@ -87,25 +87,6 @@ func (o Options) evidenceLines(same []rules.Finding, explain func(rules.Finding)
 		}
 	}
 	return o.firstLines(lines, maxEvidence)
-}
-
-// withoutHint renders evidence. A few messages, also in stored diagnoses, end in a clause that says
-// what to check or run, which it omits.
-func (o Options) withoutHint(evidence i18n.Text) string {
-	text := o.text(evidence)
-	for _, hint := range []struct{ english, separator string }{
-		{"; check ", o.say("punctuation.semicolon", "; ")},
-		{", and `kill ", o.say("punctuation.comma", ", ")},
-	} {
-		i := strings.LastIndex(text, hint.english)
-		if i < 0 && strings.Contains(evidence.Key, hint.english) {
-			i = strings.LastIndex(text, hint.separator)
-		}
-		if i >= 0 {
-			return text[:i]
-		}
-	}
-	return text
 }
 
 // firstLines returns the first n lines, and counts the rest if there are several.

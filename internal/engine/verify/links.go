@@ -11,13 +11,14 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/host/logscan"
 )
 
 // links checks every link of every node, whether or not the plan has touched it.
 func (v verifier) links(context.Context) casefile.Check {
 	const name = string(plan.CheckLinks)
-	nodes := chain.Of(v.Facts)
+	nodes := v.chain()
 	if c, found := v.firstFailure(name, nodes); found {
 		return c
 	}
@@ -31,14 +32,30 @@ func (v verifier) links(context.Context) casefile.Check {
 		"All components work on %s, clients can read and write, and the controllers renew their leases.", hostsOf(nodes))
 }
 
+// chain returns the links of the nodes. It omits those that a network policy may hide from a node, if another node or
+// the canary has seen them work.
+func (v verifier) chain() []chain.Node {
+	nodes := chain.Of(v.Facts)
+	canaryResolved := slices.ContainsFunc(v.Plan.Steps, func(s plan.Step) bool {
+		var r action.CanaryWalked
+		return s.Action.Kind() == action.KindWalkCanary && v.decodeResult(s.ID, &r) == nil && r.DNS != ""
+	})
+	for i, n := range nodes {
+		nodes[i].Links = slices.DeleteFunc(slices.Clone(n.Links), func(l chain.Link) bool {
+			return l.Filtered && (canaryResolved || chain.AnyWorks(nodes, l.Name))
+		})
+	}
+	return nodes
+}
+
 // podLinksCheck is the name of the check that podLinks makes.
 const podLinksCheck = "pod-links"
 
 // podLinks checks the pod network, Services and DNS after a recovery, on the nodes that can run pods. Other checks cover
-// the control plane and the remaining nodes. It returns nothing if no host could observe those links.
-func (v verifier) podLinks() []casefile.Check {
+// the control plane and the remaining nodes.
+func (v verifier) podLinks() casefile.Check {
 	var nodes []chain.Node
-	for _, n := range chain.Of(v.Facts) {
+	for _, n := range v.chain() {
 		kubeletFails := slices.ContainsFunc(n.Links, func(l chain.Link) bool { return l.Name.Before(cluster.LinkEtcd) && l.State == chain.Broken })
 		n.Links = slices.DeleteFunc(n.Links, func(l chain.Link) bool { return !l.Name.IsForPods() || l.Name == cluster.LinkDiscovery })
 		if len(n.Links) > 0 && !kubeletFails {
@@ -46,12 +63,12 @@ func (v verifier) podLinks() []casefile.Check {
 		}
 	}
 	if c, found := v.firstFailure(podLinksCheck, nodes); found {
-		return []casefile.Check{c}
+		return c
 	}
 	if len(nodes) == 0 {
-		return nil
+		return notApplicable(podLinksCheck, i18n.Textf("no host has a kubelet through which to check the pod network, Services and DNS"))
 	}
-	return []casefile.Check{passed(podLinksCheck, "verify.pod-links", "On %s, no sandbox fails, and Services and DNS respond wherever pods use them.", hostsOf(nodes))}
+	return passed(podLinksCheck, "verify.pod-links", "On %s, no sandbox fails, and Services and DNS respond wherever pods use them.", hostsOf(nodes))
 }
 
 func hostsOf(nodes []chain.Node) string {
@@ -71,7 +88,11 @@ func (v verifier) firstFailure(name string, nodes []chain.Node) (c casefile.Chec
 	}
 	for _, n := range nodes {
 		if i := slices.IndexFunc(n.Links, func(l chain.Link) bool { return l.State != chain.Working }); i >= 0 && !found {
-			return unknown(name, about(n.Host, i18n.Textf("%s was not seen to work", n.Links[i].Name))), true
+			why := i18n.Textf("%s was not seen to work", n.Links[i].Name)
+			if n.Links[i].Filtered {
+				why = n.Links[i].Why
+			}
+			return unknown(name, about(n.Host, why)), true
 		}
 	}
 	return c, found

@@ -14,6 +14,11 @@ func TestLinksOfEveryNodeAreVerified(t *testing.T) {
 	working := func() *stories.World { return stories.HealthyControlPlane().WithPrograms().WithWorkloads() }
 	unbound := working().EachObjects(func(o *cluster.APIObjects) { o.LostBindings = cluster.Is([]cluster.Binding{{Name: "system:coredns"}}) })
 	unread := working().EachObjects(func(o *cluster.APIObjects) { o.Workloads = cluster.Unknown[cluster.Workloads]("forbidden") })
+	filtered := func() *stories.World {
+		return working().EachWorkloads(func(x *cluster.Workloads) { x.HasPolicies, x.DNS.Error = true, "i/o timeout" })
+	}
+	partly := filtered()
+	partly.Node("m2").Objects.Value.Workloads.Value.FromPods = cluster.NodeRequest{Address: "10.96.0.10"}
 	for name, c := range map[string]struct {
 		world *stories.World
 		// links is the result after a repair, and pods that of the pod links after a recovery.
@@ -21,17 +26,20 @@ func TestLinksOfEveryNodeAreVerified(t *testing.T) {
 		says        string
 		final       bool
 	}{
-		"all work":             {working(), casefile.Passed, casefile.Passed, "hm1, hm2, hm3", false},
-		"an untouched node":    {working().BadManifest("m3"), casefile.Failed, casefile.Passed, "hm3: kube-apiserver exits", true},
-		"DNS":                  {working().DNSCrashes(), casefile.Failed, casefile.Failed, "Unknown directive", false},
-		"a deleted binding":    {unbound, casefile.Failed, casefile.Passed, "system:coredns", true},
-		"pods that are unread": {unread, casefile.NotKnown, casefile.NotKnown, "pod-network was not seen to work", false},
+		"all work":                {working(), casefile.Passed, casefile.Passed, "hm1, hm2, hm3", false},
+		"an untouched node":       {working().BadManifest("m3"), casefile.Failed, casefile.Passed, "hm3: kube-apiserver exits", true},
+		"DNS":                     {working().DNSCrashes(), casefile.Failed, casefile.Failed, "Unknown directive", false},
+		"a deleted binding":       {unbound, casefile.Failed, casefile.Passed, "system:coredns", true},
+		"DNS behind a policy":     {filtered(), casefile.NotKnown, casefile.NotKnown, "verify --canary", false},
+		"a pod that gets past it": {partly, casefile.Passed, casefile.Passed, "hm1, hm2, hm3", false},
+		"no kubelet":              {stories.HealthyControlPlane(), casefile.NotKnown, casefile.NotApplicable, "no API server", false},
+		"pods that are unread":    {unread, casefile.NotKnown, casefile.NotKnown, "pod-network was not seen to work", false},
 	} {
 		v := verifier{Subject: Subject{Facts: c.world.Facts, Plan: plan.Plan{Config: c.world.Facts.Config}}}
 		if got := v.links(t.Context()); got.Result != c.links || got.Final != c.final || !strings.Contains(got.Text.String(), c.says) {
 			t.Errorf("%s: got %+v, want %s with %q, final: %v", name, got, c.links, c.says, c.final)
 		}
-		if got := v.podLinks(); len(got) != 1 || got[0].Result != c.pods {
+		if got := v.podLinks(); got.Result != c.pods {
 			t.Errorf("%s: got the pod links %+v, want %s", name, got, c.pods)
 		}
 	}

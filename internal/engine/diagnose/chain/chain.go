@@ -40,6 +40,8 @@ type Link struct {
 	Pod string `json:"pod,omitempty"`
 	// NeedsAPI is true if the API server's setup can be why a link for pods fails.
 	NeedsAPI bool `json:"-"`
+	// Filtered is true if the link is unknown because a network policy may have stopped the request.
+	Filtered bool `json:"-"`
 	// Unforwarded is true if the node loses the packets of its own pods. Peer is another node whose pods it cannot reach.
 	Unforwarded bool   `json:"-"`
 	Peer        string `json:"-"`

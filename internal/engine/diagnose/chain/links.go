@@ -158,13 +158,13 @@ func (h host) kubelet() Link {
 func (h host) etcd() Link {
 	p := h.program(cluster.LinkEtcd)
 	for _, m := range h.Members {
-		switch {
-		case m.Live.Value.Linearizable.Value && p.Problem.IsZero():
+		switch response := MemberResponse(m.Live, hasQuorum(h.all, m.Live.Value.ClusterID)); {
+		case response == Serving && p.Problem.IsZero():
 		case !m.Process.OK:
 			return Link{State: Unknown}
 		case !m.Process.Value.Running, m.Live.Reason == cluster.ReasonRefused, !p.Problem.IsZero():
 			return h.broken(p, i18n.Textf("etcd refuses connections"))
-		case m.Live.Value.Learner, h.apiServer().State == Working && !m.Live.OK:
+		case response == Unproven, response == Silent && h.apiServer().State == Working:
 			return Link{State: Unknown}
 		default: // it may only be waiting for the others, so no program is blamed
 			return Link{State: Broken, Why: i18n.Textf("etcd runs, but does not serve")}
@@ -174,21 +174,16 @@ func (h host) etcd() Link {
 }
 
 func (h host) apiServer() Link {
-	p := h.program(cluster.LinkAPIServer)
-	i := slices.IndexFunc(h.Node.APIServers, func(a cluster.APIServer) bool { return a.Direct && a.Layer != "" })
-	if !p.Problem.IsZero() {
+	p, a := h.program(cluster.LinkAPIServer), OwnAPIServer(h.HostFacts)
+	switch response := APIResponse(a); {
+	case !p.Problem.IsZero():
 		return h.broken(p, i18n.Text{})
-	}
-	if i < 0 {
-		return Link{State: Unknown}
-	}
-	switch a := h.Node.APIServers[i]; {
-	case a.Layer != cluster.LayerHTTP:
+	case response == Silent:
 		return h.broken(p, i18n.Textf("%s does not respond", a.URL))
-	case a.Ready.OK && !a.Ready.Value.OK:
+	case response == Unready:
 		failed := a.Ready.Value.Failed
 		return h.broken(p, i18n.Textf("the API server is not ready (%s)", strings.Join(failed[:min(len(failed), 3)], ", ")))
-	case !a.Ready.OK && !h.Node.Objects.Value.Leases.OK:
+	case response == Unprobed, response == Unproven && !h.Node.Objects.Value.Leases.OK:
 		return Link{State: Unknown}
 	}
 	return Link{State: Working}

@@ -49,22 +49,34 @@ func (h host) podNetwork() Link {
 	if l.State == Broken {
 		l.Program = h.program(cluster.LinkKubelet).Name
 	}
-	if l.State != Working || h.hasPolicies() {
+	if l.State != Working {
 		return l
 	}
 	if w.FromPods.Error != "" {
 		l = h.brokenForPods(i18n.Textf("DNS responds to the node, but the queries of its pods are lost (%s)", w.FromPods.Error))
 		l.Unforwarded = true
-		return l
+		return h.unlessFiltered(l)
 	}
 	for _, r := range w.DNSPods.Value {
 		if w.HasPods && r.Error != "" && r.Node != "" && isReady(h.HostFacts, r.Node) {
 			l = h.brokenForPods(i18n.Textf("the ready pod %s on %s cannot be reached (%s)", r.Address, r.Node, r.Error))
 			l.Peer = r.Node
-			return l
+			return h.unlessFiltered(l)
 		}
 	}
 	return l
+}
+
+// unlessFiltered returns a broken link, unless a network policy may have stopped the request. Then only pods can show that it works.
+func (h host) unlessFiltered(broken Link) Link {
+	switch {
+	case !h.hasPolicies():
+		return broken
+	case h.workloads().Value.FromPods.Succeeded():
+		return Link{State: Working}
+	}
+	return Link{State: Unknown, Filtered: true,
+		Why: i18n.Textf("%s, but a network policy may be why; `salvor cluster verify --canary` tests that from a new pod", broken.Why)}
 }
 
 // hasPolicies reports whether DNS has ready pods, and a network policy may keep nodes or other pods from reaching them.
@@ -158,7 +170,7 @@ func (h host) dns() Link {
 	w := h.workloads().Value
 	var why i18n.Text
 	switch {
-	case w.DNS.Succeeded(), h.hasPolicies() && !w.AtDNSService.Succeeded(): // then the readiness of its pods has to do
+	case w.DNS.Succeeded():
 		return Link{State: Working}
 	case w.AtDNSService.Succeeded():
 		l := h.brokenForPods(wrongDNS(w.DNS, w.DNSService, w.AtDNSService.Address))
@@ -175,7 +187,7 @@ func (h host) dns() Link {
 	l.Error = w.DNS.Address + ": " + w.DNS.Error
 	// Without a word from its pods, they may only be starting, or short of CPU.
 	l.Pending = l.Pod == "" && w.DNSService != ""
-	return l
+	return h.unlessFiltered(l)
 }
 
 func wrongDNS(given cluster.NodeRequest, service, working string) i18n.Text {

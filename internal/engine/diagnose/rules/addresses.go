@@ -99,7 +99,7 @@ func rateDuplicateAddress(v view.Cluster, s occurrence) (Confidence, []i18n.Text
 	if len(addressHolders(v, s.subject)) > 1 {
 		return Certain, nil
 	}
-	against := []i18n.Text{i18n.Textf("an address that moved to another host in the last few seconds looks the same; check again in a minute")}
+	against := []i18n.Text{i18n.Textf("an address that moved to another host in the last few seconds looks the same for up to a minute")}
 	for _, c := range addressClaims(v, s.subject, addressHolders(v, s.subject)) {
 		if c.byMAC {
 			return Possible, append(against, i18n.Textf("MAC address %s belongs to an unknown host", c.name))

@@ -7,35 +7,37 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// apiReady reports whether a host's own API server is ready.
-func apiReady(v view.Cluster, host string) bool {
-	return slices.ContainsFunc(onlyHost(v, host).APIProbes(view.Direct), func(a view.APIProbe) bool { return view.Ready(a.API) })
+// ownAPIServer returns a host's probe of its own API server.
+func ownAPIServer(v view.Cluster, host string) cluster.APIServer {
+	if hosts := onlyHost(v, host).Facts.Hosts; len(hosts) > 0 {
+		return chain.OwnAPIServer(hosts[0])
+	}
+	return cluster.APIServer{}
 }
+
+// apiReady reports whether a host's own API server is ready.
+func apiReady(v view.Cluster, host string) bool { return view.Ready(ownAPIServer(v, host)) }
 
 // apiResponds reports whether a host's own API server responds to HTTP, ready or not.
 func apiResponds(v view.Cluster, host string) bool {
-	return slices.ContainsFunc(v.APIProbes(view.Direct), func(a view.APIProbe) bool { return a.Host == host && a.API.Layer == cluster.LayerHTTP })
+	return chain.APIResponse(ownAPIServer(v, host)) >= chain.Unready
 }
 
 // apiFailsOnlyEtcd reports whether a host's own API server fails its etcd checks and no others.
 func apiFailsOnlyEtcd(v view.Cluster, host string) bool {
-	return slices.ContainsFunc(v.APIProbes(view.Direct), func(a view.APIProbe) bool {
-		failed := a.API.Ready.Value.Failed
-		return a.Host == host && a.API.Ready.OK && len(failed) > 0 &&
-			!slices.ContainsFunc(failed, func(check string) bool { return !isEtcdCheck(check) })
-	})
+	r := ownAPIServer(v, host).Ready
+	return r.OK && len(r.Value.Failed) > 0 && !slices.ContainsFunc(r.Value.Failed, func(check string) bool { return !isEtcdCheck(check) })
 }
 
 // apiHasEtcd reports whether a host's own API server passes its etcd checks, even if others fail.
 func apiHasEtcd(v view.Cluster, host string) bool {
-	return slices.ContainsFunc(v.APIProbes(view.Direct), func(a view.APIProbe) bool {
-		r := a.API.Ready
-		return a.Host == host && (view.Ready(a.API) || r.OK && r.Value.Passed > 0 &&
-			!slices.ContainsFunc(r.Value.Failed, func(check string) bool { return strings.HasPrefix(check, "etcd") }))
-	})
+	r := ownAPIServer(v, host).Ready
+	failsEtcd := slices.ContainsFunc(r.Value.Failed, func(check string) bool { return strings.HasPrefix(check, "etcd") })
+	return apiReady(v, host) || r.OK && r.Value.Passed > 0 && !failsEtcd
 }
 
 // readyAPIServers returns the number of API servers that are ready when probed directly.

@@ -116,7 +116,7 @@ func rateOutOfMemory(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 	case past:
 		return Possible, []i18n.Text{i18n.Textf("it was killed some time ago, and may now be down for another reason")}
 	case killed:
-		return Possible, []i18n.Text{i18n.Textf("the only evidence is a SIGKILL, which may also come from a failed liveness probe or an operator; check the kernel log")}
+		return Possible, []i18n.Text{i18n.Textf("the only evidence is a SIGKILL, which may also come from a failed liveness probe or an operator; only the kernel log would show that memory ran out")}
 	}
 	return rateByLogAge(v, s)
 }

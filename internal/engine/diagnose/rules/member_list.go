@@ -79,11 +79,11 @@ func findDisagreement(v view.Cluster) []occurrence {
 			lists[sortedMemberIDs(l.Members.Value)] = true
 		}
 		if other, twice := ids[l.MemberID]; twice {
-			s.evidence = append(s.evidence, i18n.Textf("%s and %s both lead to member %s; check clientURLs", other, m.Config.Name, l.MemberID))
+			s.evidence = append(s.evidence, i18n.Textf("%s and %s both lead to member %s", other, m.Config.Name, l.MemberID))
 		}
 		ids[l.MemberID] = m.Config.Name
 		if d := m.Facts.Disk; d.OK && d.Value.MemberID.OK && d.Value.MemberID.Value != l.MemberID {
-			s.evidence = append(s.evidence, i18n.Textf("%s responds as member %s, but its data dir belongs to %s; check clientURLs and dataDir", m.Config.Name, l.MemberID, d.Value.MemberID.Value))
+			s.evidence = append(s.evidence, i18n.Textf("%s responds as member %s, but its data dir belongs to %s", m.Config.Name, l.MemberID, d.Value.MemberID.Value))
 		}
 	}
 	if len(lists) > 1 {

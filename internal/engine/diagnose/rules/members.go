@@ -75,10 +75,12 @@ func findStuckMembers(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.InState(cluster.StateStuck) {
 		pid, why := m.Facts.Process.Value.PID, m.Facts.Live.Explain()
+		evidence := i18n.Textf("process %d is running; %s", pid, why)
 		if m.Facts.Process.Value.Frozen {
+			evidence = i18n.Textf("a signal or a debugger has stopped process %d (state T); %s", pid, why)
 			why = i18n.Textf("%s; a signal or a debugger has stopped it (state T), and `kill -CONT %d` resumes it", why, pid)
 		}
-		out = append(out, occurrenceOf(m.Config.Name, []any{pid, why}, i18n.Textf("process %d is running; %s", pid, why)))
+		out = append(out, occurrenceOf(m.Config.Name, []any{pid, why}, evidence))
 	}
 	return out
 }
@@ -86,7 +88,7 @@ func findStuckMembers(v view.Cluster) []occurrence {
 // rateStuck is less certain of a member on an overloaded host.
 func rateStuck(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 	if why := overloadEvidence(v, v.Member(s.subject)); len(why) > 0 {
-		return Likely, append([]i18n.Text{i18n.Textf("its host is so busy that the member may only be slow; check again before restarting anything")}, why...)
+		return Likely, append([]i18n.Text{i18n.Textf("its host is so busy that the member may only be slow, and need no restart")}, why...)
 	}
 	return Certain, nil
 }

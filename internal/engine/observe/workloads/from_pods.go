@@ -18,9 +18,12 @@ const maxClients = 3
 
 // askFromPods repeats the DNS query from the network of some pods, whose packets the node must forward. It succeeds if
 // any pod gets its answers. It asks nothing if Salvor may not enter their networks, as an agent may not.
-func (n Node) askFromPods(ctx context.Context, server string, own []corev1.Pod) (result cluster.NodeRequest) {
-	namespaces := networkNamespaces(n.unrestrictedPods(ctx, own))
-	for _, r := range wait.Parallel(namespaces, func(namespace string) cluster.NodeRequest {
+func (n Node) askFromPods(ctx context.Context, server string, pods []corev1.Pod) (result cluster.NodeRequest) {
+	var addresses []string
+	for _, p := range pods {
+		addresses = append(addresses, p.Status.PodIP)
+	}
+	for _, r := range wait.Parallel(networkNamespaces(addresses), func(namespace string) cluster.NodeRequest {
 		return n.query(ctx, server, nearlyAllTries, func(ctx context.Context, network, address string) (conn net.Conn, err error) {
 			err = platform.InNetworkNamespace(namespace, func() (err error) {
 				conn, err = dial(ctx, network, address)
@@ -36,11 +39,16 @@ func (n Node) askFromPods(ctx context.Context, server string, own []corev1.Pod) 
 	return result
 }
 
-// unrestrictedPods returns the addresses of ordinary pods to which no NetworkPolicy applies.
-func (n Node) unrestrictedPods(ctx context.Context, own []corev1.Pod) (addresses []string) {
+// isUnusual reports whether a pod lacks an ordinary network namespace from which to send a query.
+func isUnusual(p corev1.Pod) bool {
+	return p.Spec.HostNetwork || p.Spec.RuntimeClassName != nil || p.Status.PodIP == "" || p.DeletionTimestamp != nil
+}
+
+// unrestrictedPods returns the ordinary pods to which no NetworkPolicy applies.
+func (n Node) unrestrictedPods(ctx context.Context, own []corev1.Pod) (open []corev1.Pod) {
 	isOpen := map[string]bool{}
 	for _, p := range own {
-		if p.Spec.HostNetwork || p.Spec.RuntimeClassName != nil || p.Status.PodIP == "" || p.DeletionTimestamp != nil {
+		if isUnusual(p) {
 			continue
 		}
 		if _, asked := isOpen[p.Namespace]; !asked && len(isOpen) < maxClients {
@@ -48,10 +56,10 @@ func (n Node) unrestrictedPods(ctx context.Context, own []corev1.Pod) (addresses
 			isOpen[p.Namespace] = err == nil && !restricted
 		}
 		if isOpen[p.Namespace] {
-			addresses = append(addresses, p.Status.PodIP)
+			open = append(open, p)
 		}
 	}
-	return addresses
+	return open
 }
 
 // networkNamespaces returns the network namespaces that have some of the addresses.

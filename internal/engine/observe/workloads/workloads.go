@@ -63,8 +63,13 @@ func (n Node) Observe(ctx context.Context) (w cluster.Workloads, err error) {
 	}
 	w.Sandboxes = append(w.Sandboxes, others...)
 	describePods(own, &w)
-	if n.IsAdmin && w.DNS.Succeeded() {
-		w.OtherDNS, w.FromPods = otherDNS, n.askFromPods(ctx, w.DNS.Address, own)
+	switch {
+	case n.IsAdmin && w.DNS.Succeeded():
+		w.OtherDNS, w.FromPods = otherDNS, n.askFromPods(ctx, w.DNS.Address, n.unrestrictedPods(ctx, own))
+	case w.DNS.Error != "" && (!w.DNSPods.OK || len(w.DNSPods.Value) > 0): // a network policy may admit only pods
+		if r := n.askFromPods(ctx, w.DNS.Address, slices.DeleteFunc(slices.Clone(own), isUnusual)); r.Succeeded() {
+			w.FromPods = r
+		}
 	}
 	if n.IsAdmin {
 		w.HasPolicies = n.mayBeFiltered(ctx, w, dns)

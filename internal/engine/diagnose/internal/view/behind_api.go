@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 )
 
 // servingBehindAPI returns the members that did not respond to Salvor, but serve a ready API server.
@@ -134,7 +135,7 @@ func (v Cluster) APIProbes(direct bool) []APIProbe {
 }
 
 // Ready reports whether an API server passed its readiness check.
-func Ready(a cluster.APIServer) bool { return a.Ready.OK && a.Ready.Value.OK }
+func Ready(a cluster.APIServer) bool { return chain.APIResponse(a) == chain.Serving }
 
 // IsLoopback reports whether s is a loopback IP address.
 func IsLoopback(s string) bool {

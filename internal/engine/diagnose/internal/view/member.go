@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 )
 
 // Member is one configured member with its facts and diagnosed state.
@@ -73,8 +74,7 @@ func Names(ms []Member) string {
 
 // Linearizable reports whether a member served a linearizable read, which needs a quorum.
 func (m Member) Linearizable() bool {
-	l := m.Facts.Live
-	return l.OK && l.Value.Linearizable.OK && l.Value.Linearizable.Value
+	return chain.MemberResponse(m.Facts.Live, false) == chain.Serving
 }
 
 // ClusterID returns the cluster ID that a member reports, or else the one on its disk.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 )
 
 // stateOf classifies a member. The first matching case decides, and missing facts lead to StateUnknown.
@@ -49,9 +50,7 @@ func liveState(v Cluster, m Member) cluster.State {
 		return cluster.StateDamaged
 	case m.Facts.Live.Value.Learner:
 		return cluster.StateLearner
-	case m.Linearizable():
-		return cluster.StateServing
-	case v.QuorumServing && m.Facts.Live.Value.Leader != 0:
+	case chain.MemberResponse(m.Facts.Live, v.QuorumServing) >= chain.Unproven:
 		return cluster.StateServing
 	}
 	return cluster.StateNoQuorum
