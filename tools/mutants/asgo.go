@@ -34,12 +34,10 @@ func asGo(args []string) error {
 	switch {
 	case len(args) == 0 || args[0] != "test":
 		return syscall.Exec(command, append([]string{"go"}, args...), os.Environ())
+	case profile == "" && other != "":
+		return inRounds(command, os.Getenv(notes), ".", other)
 	case profile == "":
-		err := inRounds(command, os.Getenv(notes), ".")
-		if err == nil && other != "" {
-			err = inRounds(command, os.Getenv(notes), other)
-		}
-		return err
+		return inRounds(command, os.Getenv(notes), ".")
 	}
 	args[len(args)-1] = strings.TrimSuffix(args[len(args)-1], "/...") // exclude subpackages
 	if mutated := args[len(args)-1]; other != "" {

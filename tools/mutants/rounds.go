@@ -74,28 +74,34 @@ func rounds(times map[string]time.Duration, last string) []round {
 	return out
 }
 
-// inRounds builds the tests of the package in directory pkg once, and runs them until one fails.
-func inRounds(goCommand, dir, pkg string) error {
+// inRounds runs the tests of the packages in the directories pkgs until one fails. The quick tests of all packages
+// come before the slow ones of any, and a package's tests are built only when their turn comes.
+func inRounds(goCommand, dir string, pkgs ...string) error {
 	said, err := os.ReadFile(filepath.Join(dir, "times"))
 	if err != nil {
 		return err
 	}
-	program := filepath.Join(dir, fmt.Sprint("test-", os.Getpid()))
-	defer os.Remove(program)
-	if err := command(context.Background(), pkg, goCommand, "test", "-c", "-o", program, "."); err != nil {
-		return err
-	}
+	programs := make([]string, len(pkgs))
 	last, _ := os.ReadFile(filepath.Join(dir, "last")) // missing until a mutation has been killed
 	var late error
 	for _, r := range rounds(timesOf(string(said)), string(last)) {
-		out, err := r.run(program, pkg)
-		if m := regexp.MustCompile(`(?m)^--- FAIL: (\S+)`).FindSubmatch(out); m != nil {
-			return errors.Join(fmt.Errorf("%s fails", m[1]), os.WriteFile(filepath.Join(dir, "last"), m[1], 0o600))
-		}
-		if errors.Is(err, errLate) {
-			late = err
-		} else if err != nil {
-			return err
+		for i, pkg := range pkgs {
+			if programs[i] == "" {
+				programs[i] = filepath.Join(dir, fmt.Sprint("test-", os.Getpid(), "-", i))
+				defer os.Remove(programs[i])
+				if err := command(context.Background(), pkg, goCommand, "test", "-c", "-o", programs[i], "."); err != nil {
+					return err
+				}
+			}
+			out, err := r.run(programs[i], pkg)
+			if m := regexp.MustCompile(`(?m)^--- FAIL: (\S+)`).FindSubmatch(out); m != nil {
+				return errors.Join(fmt.Errorf("%s fails", m[1]), os.WriteFile(filepath.Join(dir, "last"), m[1], 0o600))
+			}
+			if errors.Is(err, errLate) {
+				late = err
+			} else if err != nil {
+				return err
+			}
 		}
 	}
 	return late
