@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -200,4 +201,15 @@ func TestDowngradeIsStaleOnceAnotherNodeIsUpgraded(t *testing.T) {
 	if !plan.SameVersions(before.Facts, now.Upgraded("m3", "1.32.3", "kubelet").Facts) || plan.SameVersions(before.Facts, now.Upgraded("m3", "1.32.3", "kube-apiserver").Facts) {
 		t.Error("want only a change of the control plane to count")
 	}
+}
+
+func TestBrokenNodeGoesBackFirst(t *testing.T) {
+	w, c := upgraded("1.31.5")
+	d := diagnose.Diagnose(w.Facts)
+	d.Chain = []chain.Node{{Host: "hm1"}, {Host: "hm2", Links: []chain.Link{{Name: cluster.LinkAPIServer, State: chain.Broken}}}}
+	p, err := plan.Build(w.Facts, d, c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	inOrder(t, p, "downgrade-files@hm2", "downgrade-files@hm1")
 }

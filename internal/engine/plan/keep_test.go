@@ -69,6 +69,17 @@ func TestTaskSavesDataBeforeItStartsAMember(t *testing.T) {
 	restart := plan.OneAfterAnother("hm3", action.StopMember{Member: "m3"}, action.StartMember{Member: "m3"})
 	unread := stories.Serving().Dead("m3")
 	unread.Member("m3").Disk = cluster.Unknown[cluster.DataDir]("timed out").WithReason(cluster.ReasonSilent)
+	hung := stories.Serving().Dead("m3")
+	hung.Member("m3").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 7, Since: hung.Facts.At.Add(-time.Hour)})
+	// A db at revision 1 has no key, but its WAL may have writes.
+	emptyDB := func(writes bool) *stories.World {
+		w := stories.Serving().Dead("m3")
+		disk := &w.Member("m3").Disk.Value
+		if disk.DB.Value.Revision, disk.Log.Value.Writes = 1, 0; writes {
+			disk.Log.Value.Writes = 1
+		}
+		return w
+	}
 	withoutWAL := stories.Serving().Dead("m3")
 	withoutWAL.Member("m3").Disk.Value.Log = cluster.Unknown[cluster.Log]("the WAL directory does not exist")
 	for name, c := range map[string]struct {
@@ -85,6 +96,9 @@ func TestTaskSavesDataBeforeItStartsAMember(t *testing.T) {
 		"another's start":       {stories.Serving().Dead("m3"), plan.OneAfterAnother("hm2", action.StartMember{Member: "m2"}), true, nil},
 		"files that are unread": {unread, restart, false, []plan.StepID{"stop-member@hm3"}},
 		"a db without a WAL":    {withoutWAL, restart, false, []plan.StepID{"stop-member@hm3"}},
+		"a hung member":         {hung, restart, true, []plan.StepID{"stop-member@hm3"}},
+		"no data":               {emptyDB(false), restart, true, nil},
+		"data only in the WAL":  {emptyDB(true), restart, true, []plan.StepID{"stop-member@hm3"}},
 		"a member that runs":    {stories.Serving(), restart, true, nil},
 	} {
 		d := diagnose.Diagnose(c.world.Facts)

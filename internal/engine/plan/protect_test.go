@@ -73,4 +73,7 @@ func TestKeysAreErasedOnceTheAgentsDoWithout(t *testing.T) {
 		t.Fatal(err)
 	}
 	inOrder(t, p, "stop-agent@a", "erase-keys@a", "remove-agent@a")
+	if len(p.Warnings) != 2 || p.Warnings[1].Key != "warning.agent-key-erased" {
+		t.Errorf("got the warnings %v, want the last to say that only the recovery key is left", p.Warnings)
+	}
 }

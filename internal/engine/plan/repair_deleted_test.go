@@ -163,3 +163,14 @@ func TestControlPlaneWithoutWorkersGetsNoTaint(t *testing.T) {
 		t.Errorf("got the taints %v, want only the kubelet's", taints)
 	}
 }
+
+func TestKubeletIsRestartedOnceForBindingsAndItsNode(t *testing.T) {
+	w := stories.HealthyControlPlane().WithPrograms().NodesDeleted("hm1", "hm2").EachObjects(func(o *cluster.APIObjects) {
+		o.LostBindings = cluster.Is([]cluster.Binding{{Name: "system:kube-scheduler", Role: "system:kube-scheduler"}})
+	})
+	p, err := repairOf(w, true)
+	steps := stepsInOrder(p)
+	if err != nil || !strings.Contains(steps, "restart-unit@kubelet.hm1") || strings.Contains(steps, "restart-unit@register.hm1") || !strings.Contains(steps, "restart-unit@register.hm2") {
+		t.Errorf("got %s, %v; want one restart of each kubelet", steps, err)
+	}
+}

@@ -135,3 +135,21 @@ func TestLostFileStaysAfterAFailedRepair(t *testing.T) {
 		}
 	}
 }
+
+func TestRepairIsUndoneOnlyIfItHasChangedSomething(t *testing.T) {
+	final, undoable, edits := action.RunCommand{}, action.RunCommand{Undo: []string{"swapon", "-a"}}, action.EditFiles{}
+	for name, c := range map[string]struct {
+		task    plan.Task
+		actions []action.Action
+		want    bool
+	}{
+		"a command without an undo": {plan.TaskRepair, []action.Action{final}, false},
+		"a command with an undo":    {plan.TaskRepair, []action.Action{undoable}, true},
+		"an edit before a command":  {plan.TaskRepair, []action.Action{edits, final}, true},
+		"another task":              {plan.TaskCertificates, []action.Action{edits}, false},
+	} {
+		if got := (plan.Plan{Task: c.task, Steps: plan.OneAfterAnother("hm1", c.actions...)}).IsWorthUndoing(); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
