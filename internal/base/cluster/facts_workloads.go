@@ -16,7 +16,7 @@ type Workloads struct {
 	// ServiceIP is a connection to the Service "kubernetes", and DNS a query to the address that the kubelet gives to pods.
 	ServiceIP NodeRequest `json:"serviceIP,omitzero"`
 	DNS       NodeRequest `json:"dns,omitzero"`
-	// FromPods repeats a successful query from the network of some pods.
+	// FromPods repeats that query from the network of some pods.
 	FromPods NodeRequest `json:"fromPods,omitzero"`
 	// DNSService is the NAMESPACE/NAME of the Service that answers those queries, if there is one.
 	DNSService string `json:"dnsService,omitempty"`

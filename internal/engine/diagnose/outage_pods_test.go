@@ -24,6 +24,9 @@ func TestHealthyMeansThatPodsWork(t *testing.T) {
 	behindPolicy := func(x *cluster.Workloads) {
 		x.HasPolicies, x.DNS.Error, x.DNSPods.Value[0].Error = true, "i/o timeout", "i/o timeout"
 	}
+	cutOffBehindPolicy := withPods()
+	own := &cutOffBehindPolicy.Node("m2").Objects.Value.Workloads.Value
+	own.HasPolicies, own.FromPods = true, cluster.NodeRequest{Address: "10.96.0.10", Error: "i/o timeout"}
 	crashes := func(link cluster.LinkName, node string) func(*cluster.Workloads) {
 		return func(x *cluster.Workloads) {
 			x.AddOns = []cluster.AddOnPod{{Link: link, Pod: "net/agent-1", Node: node, Failure: "CrashLoopBackOff", Error: "bad subnet"}}
@@ -47,7 +50,8 @@ func TestHealthyMeansThatPodsWork(t *testing.T) {
 		"a policy admits only pods to DNS": {withPods().EachWorkloads(behindPolicy).EachWorkloads(func(x *cluster.Workloads) {
 			x.FromPods = cluster.NodeRequest{Address: "10.96.0.10"}
 		}), diagnose.Healthy, "nothing to recover", ""},
-		"a policy may hide that DNS is down": {withPods().EachWorkloads(behindPolicy), diagnose.Unreachable, "", "salvor diagnose --verbose"},
+		"a policy may hide that one node's pods are cut off": {cutOffBehindPolicy, diagnose.Unreachable, "", "salvor diagnose --verbose"},
+		"a policy may hide that DNS is down":                 {withPods().EachWorkloads(behindPolicy), diagnose.Unreachable, "", "salvor diagnose --verbose"},
 		"the DNS Service is deleted": {withPods().EachWorkloads(func(x *cluster.Workloads) {
 			x.DNSService, x.DNS.Error, x.DNSPods = "", "i/o timeout", cluster.Known[[]cluster.NodeRequest]{}
 		}), diagnose.Degraded, "which no Service has", "salvor cluster changes"},

@@ -70,10 +70,8 @@ func (p Plan) KeepingData(f cluster.Facts, d diagnose.Diagnosis) (Plan, error) {
 }
 
 // mayHaveData reports whether a member has a db, or whether reading its files has only taken too long.
-func mayHaveData(disk cluster.Known[cluster.DataDir]) bool { return disk.Value.DB.OK || timedOut(disk) }
-
-func timedOut(disk cluster.Known[cluster.DataDir]) bool {
-	return slices.Contains([]cluster.Reason{disk.Reason, disk.Value.DB.Reason, disk.Value.Log.Reason}, cluster.ReasonSilent)
+func mayHaveData(disk cluster.Known[cluster.DataDir]) bool {
+	return disk.Value.DB.OK || slices.Contains([]cluster.Reason{disk.Reason, disk.Value.DB.Reason, disk.Value.Log.Reason}, cluster.ReasonSilent)
 }
 
 // firstStart returns the index of the first step that can start a member while it is stopped, or -1.
@@ -95,7 +93,8 @@ func (p Plan) firstStart(m cluster.Member, running bool) int {
 func (in *inputs) saveData(m cluster.Member) (action.Salvage, i18n.Text) {
 	out := in.caseFile(m.Host, "kept-"+m.Name+".db")
 	save := action.Salvage{DB: m.DB(), WALDir: m.WAL(), Out: out}
-	if disk := in.memberFacts(m.Name).Disk; disk.OK && !disk.Value.Log.OK && !timedOut(disk) {
+	disk := in.memberFacts(m.Name).Disk.Value
+	if !disk.Log.OK && slices.ContainsFunc(disk.Damage, func(d cluster.Damage) bool { return d.Kind == cluster.DamageWALMissing }) {
 		save.WALDir = ""
 	}
 	return save, i18n.New(savesData,

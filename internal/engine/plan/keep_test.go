@@ -80,7 +80,9 @@ func TestTaskSavesDataBeforeItStartsAMember(t *testing.T) {
 		}
 		return w
 	}
-	withoutWAL := stories.Serving().Dead("m3")
+	withoutWAL, unreadWAL := stories.Serving().Dead("m3"), stories.Serving().Dead("m3")
+	unreadWAL.Member("m3").Disk.Value.Log = cluster.Unknown[cluster.Log]("permission denied")
+	withoutWAL.Member("m3").Disk.Value.Damage = []cluster.Damage{{Kind: cluster.DamageWALMissing}}
 	withoutWAL.Member("m3").Disk.Value.Log = cluster.Unknown[cluster.Log]("the WAL directory does not exist")
 	for name, c := range map[string]struct {
 		world  *stories.World
@@ -96,6 +98,7 @@ func TestTaskSavesDataBeforeItStartsAMember(t *testing.T) {
 		"another's start":       {stories.Serving().Dead("m3"), plan.OneAfterAnother("hm2", action.StartMember{Member: "m2"}), true, nil},
 		"files that are unread": {unread, restart, false, []plan.StepID{"stop-member@hm3"}},
 		"a db without a WAL":    {withoutWAL, restart, false, []plan.StepID{"stop-member@hm3"}},
+		"an unreadable WAL":     {unreadWAL, restart, false, []plan.StepID{"stop-member@hm3"}},
 		"a hung member":         {hung, restart, true, []plan.StepID{"stop-member@hm3"}},
 		"no data":               {emptyDB(false), restart, true, nil},
 		"data only in the WAL":  {emptyDB(true), restart, true, []plan.StepID{"stop-member@hm3"}},

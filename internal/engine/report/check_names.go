@@ -15,7 +15,7 @@ func checkName(name string) i18n.Text {
 		return i18n.Textf("volume data")
 	case "links":
 		return i18n.Textf("control plane")
-	case "pod-links":
+	case "pod-links", "untested-dns":
 		return i18n.Textf("pod network")
 	case "versions":
 		return i18n.Textf("versions")

@@ -32,20 +32,37 @@ func (v verifier) links(context.Context) casefile.Check {
 		"All components work on %s, clients can read and write, and the controllers renew their leases.", hostsOf(nodes))
 }
 
-// chain returns the links of the nodes. It omits those that a network policy may hide from a node, if another node or
-// the canary has seen them work.
+// chain returns the links of the nodes. Of those that a network policy may hide, it keeps only the ones that a node's
+// pods fail to use, unless the canary has succeeded there.
 func (v verifier) chain() []chain.Node {
-	nodes := chain.Of(v.Facts)
-	canaryResolved := slices.ContainsFunc(v.Plan.Steps, func(s plan.Step) bool {
-		var r action.CanaryWalked
-		return s.Action.Kind() == action.KindWalkCanary && v.decodeResult(s.ID, &r) == nil && r.DNS != ""
-	})
+	nodes, resolvedOn := chain.Of(v.Facts), v.canaryResolvedOn()
 	for i, n := range nodes {
-		nodes[i].Links = slices.DeleteFunc(slices.Clone(n.Links), func(l chain.Link) bool {
-			return l.Filtered && (canaryResolved || chain.AnyWorks(nodes, l.Name))
+		nodes[i].Links = slices.DeleteFunc(n.Links, func(l chain.Link) bool {
+			return l.Filtered && (!l.Unforwarded || slices.Contains(resolvedOn, n.Host))
 		})
 	}
 	return nodes
+}
+
+// canaryResolvedOn returns the hosts on which the canary has used DNS.
+func (v verifier) canaryResolvedOn() (hosts []string) {
+	for _, s := range v.Plan.Steps {
+		var r action.CanaryWalked
+		if s.Action.Kind() == action.KindWalkCanary && v.decodeResult(s.ID, &r) == nil && r.DNS != "" {
+			hosts = append(hosts, s.Host)
+		}
+	}
+	return hosts
+}
+
+// untestedDNS says so if a network policy may have stopped all queries, and no pod could make one.
+func (v verifier) untestedDNS() (casefile.Check, bool) {
+	nodes := chain.Of(v.Facts)
+	isFiltered := func(n chain.Node) bool {
+		return slices.ContainsFunc(n.Links, func(l chain.Link) bool { return l.Filtered })
+	}
+	return notApplicable(casefile.UntestedDNS, i18n.Textf("whether DNS works, because a network policy may keep the nodes from it. `salvor cluster verify --canary` tests it from a pod")),
+		slices.ContainsFunc(nodes, isFiltered) && !chain.AnyWorks(nodes, cluster.LinkDNS) && len(v.canaryResolvedOn()) == 0
 }
 
 // podLinksCheck is the name of the check that podLinks makes.
@@ -65,8 +82,11 @@ func (v verifier) podLinks() casefile.Check {
 	if c, found := v.firstFailure(podLinksCheck, nodes); found {
 		return c
 	}
+	if c, untested := v.untestedDNS(); untested {
+		return c
+	}
 	if len(nodes) == 0 {
-		return notApplicable(podLinksCheck, i18n.Textf("no host has a kubelet through which to check the pod network, Services and DNS"))
+		return notApplicable(podLinksCheck, i18n.Textf("no host could observe the pod network, Services and DNS"))
 	}
 	return passed(podLinksCheck, "verify.pod-links", "On %s, no sandbox fails, and Services and DNS respond wherever pods use them.", hostsOf(nodes))
 }

@@ -17,8 +17,10 @@ func TestLinksOfEveryNodeAreVerified(t *testing.T) {
 	filtered := func() *stories.World {
 		return working().EachWorkloads(func(x *cluster.Workloads) { x.HasPolicies, x.DNS.Error = true, "i/o timeout" })
 	}
-	partly := filtered()
+	partly, lost := filtered(), filtered()
 	partly.Node("m2").Objects.Value.Workloads.Value.FromPods = cluster.NodeRequest{Address: "10.96.0.10"}
+	lost.Node("m1").Objects.Value.Workloads.Value.FromPods = cluster.NodeRequest{Address: "10.96.0.10"}
+	lost.Node("m2").Objects.Value.Workloads.Value.FromPods = cluster.NodeRequest{Address: "10.96.0.10", Error: "i/o timeout"}
 	for name, c := range map[string]struct {
 		world *stories.World
 		// links is the result after a repair, and pods that of the pod links after a recovery.
@@ -26,14 +28,15 @@ func TestLinksOfEveryNodeAreVerified(t *testing.T) {
 		says        string
 		final       bool
 	}{
-		"all work":                {working(), casefile.Passed, casefile.Passed, "hm1, hm2, hm3", false},
-		"an untouched node":       {working().BadManifest("m3"), casefile.Failed, casefile.Passed, "hm3: kube-apiserver exits", true},
-		"DNS":                     {working().DNSCrashes(), casefile.Failed, casefile.Failed, "Unknown directive", false},
-		"a deleted binding":       {unbound, casefile.Failed, casefile.Passed, "system:coredns", true},
-		"DNS behind a policy":     {filtered(), casefile.NotKnown, casefile.NotKnown, "verify --canary", false},
-		"a pod that gets past it": {partly, casefile.Passed, casefile.Passed, "hm1, hm2, hm3", false},
-		"no kubelet":              {stories.HealthyControlPlane(), casefile.NotKnown, casefile.NotApplicable, "no API server", false},
-		"pods that are unread":    {unread, casefile.NotKnown, casefile.NotKnown, "pod-network was not seen to work", false},
+		"all work":                     {working(), casefile.Passed, casefile.Passed, "hm1, hm2, hm3", false},
+		"an untouched node":            {working().BadManifest("m3"), casefile.Failed, casefile.Passed, "hm3: kube-apiserver exits", true},
+		"DNS":                          {working().DNSCrashes(), casefile.Failed, casefile.Failed, "Unknown directive", false},
+		"a deleted binding":            {unbound, casefile.Failed, casefile.Passed, "system:coredns", true},
+		"DNS behind a policy":          {filtered(), casefile.Passed, casefile.NotApplicable, "hm1, hm2, hm3", false},
+		"pods that do not get past it": {lost, casefile.NotKnown, casefile.NotKnown, "hm2: DNS does not work", false},
+		"a pod that gets past it":      {partly, casefile.Passed, casefile.Passed, "hm1, hm2, hm3", false},
+		"no kubelet":                   {stories.HealthyControlPlane(), casefile.NotKnown, casefile.NotApplicable, "no API server", false},
+		"pods that are unread":         {unread, casefile.NotKnown, casefile.NotKnown, "pod-network was not seen to work", false},
 	} {
 		v := verifier{Subject: Subject{Facts: c.world.Facts, Plan: plan.Plan{Config: c.world.Facts.Config}}}
 		if got := v.links(t.Context()); got.Result != c.links || got.Final != c.final || !strings.Contains(got.Text.String(), c.says) {

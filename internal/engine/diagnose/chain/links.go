@@ -158,7 +158,7 @@ func (h host) kubelet() Link {
 func (h host) etcd() Link {
 	p := h.program(cluster.LinkEtcd)
 	for _, m := range h.Members {
-		switch response := MemberResponse(m.Live, hasQuorum(h.all, m.Live.Value.ClusterID)); {
+		switch response := MemberResponse(m.Live, false); {
 		case response == Serving && p.Problem.IsZero():
 		case !m.Process.OK:
 			return Link{State: Unknown}

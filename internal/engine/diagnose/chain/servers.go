@@ -26,7 +26,7 @@ const (
 	Serving
 )
 
-// MemberResponse judges a member. hasQuorum says whether any member of its cluster is Serving.
+// MemberResponse judges a member. If hasQuorum says that another member is Serving, following a leader will do.
 func MemberResponse(live cluster.Known[cluster.LiveMember], hasQuorum bool) Response {
 	switch {
 	case !live.OK:
@@ -37,18 +37,6 @@ func MemberResponse(live cluster.Known[cluster.LiveMember], hasQuorum bool) Resp
 		return Unproven
 	}
 	return Unready
-}
-
-// hasQuorum reports whether any of the hosts has a member of a cluster that is Serving.
-func hasQuorum(hosts []cluster.HostFacts, id cluster.ID) bool {
-	for i := range hosts { // by index, because the facts are too large to copy
-		for j := range hosts[i].Members {
-			if live := hosts[i].Members[j].Live; live.Value.ClusterID == id && MemberResponse(live, false) == Serving {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // APIResponse judges an API server by a probe.

@@ -52,7 +52,7 @@ func (h host) podNetwork() Link {
 	if l.State != Working {
 		return l
 	}
-	if w.FromPods.Error != "" {
+	if w.DNS.Succeeded() && w.FromPods.Error != "" {
 		l = h.brokenForPods(i18n.Textf("DNS responds to the node, but the queries of its pods are lost (%s)", w.FromPods.Error))
 		l.Unforwarded = true
 		return h.unlessFiltered(l)
@@ -69,14 +69,15 @@ func (h host) podNetwork() Link {
 
 // unlessFiltered returns a broken link, unless a network policy may have stopped the request. Then only pods can show that it works.
 func (h host) unlessFiltered(broken Link) Link {
+	fromPods := h.workloads().Value.FromPods
 	switch {
 	case !h.hasPolicies():
 		return broken
-	case h.workloads().Value.FromPods.Succeeded():
+	case fromPods.Succeeded():
 		return Link{State: Working}
 	}
-	return Link{State: Unknown, Filtered: true,
-		Why: i18n.Textf("%s, but a network policy may be why; `salvor cluster verify --canary` tests that from a new pod", broken.Why)}
+	return Link{State: Unknown, Filtered: true, Unforwarded: fromPods.Error != "",
+		Why: i18n.Textf("%s, but a network policy may be why. Add a node that runs applications with --host, or run `salvor cluster verify --canary`", broken.Why)}
 }
 
 // hasPolicies reports whether DNS has ready pods, and a network policy may keep nodes or other pods from reaching them.

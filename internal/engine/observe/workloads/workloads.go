@@ -67,9 +67,8 @@ func (n Node) Observe(ctx context.Context) (w cluster.Workloads, err error) {
 	case n.IsAdmin && w.DNS.Succeeded():
 		w.OtherDNS, w.FromPods = otherDNS, n.askFromPods(ctx, w.DNS.Address, n.unrestrictedPods(ctx, own))
 	case w.DNS.Error != "" && (!w.DNSPods.OK || len(w.DNSPods.Value) > 0): // a network policy may admit only pods
-		if r := n.askFromPods(ctx, w.DNS.Address, slices.DeleteFunc(slices.Clone(own), isUnusual)); r.Succeeded() {
-			w.FromPods = r
-		}
+		applications := slices.DeleteFunc(slices.Clone(own), func(p corev1.Pod) bool { return isUnusual(p) || p.Namespace == dns.Namespace })
+		w.FromPods = n.askFromPods(ctx, w.DNS.Address, applications)
 	}
 	if n.IsAdmin {
 		w.HasPolicies = n.mayBeFiltered(ctx, w, dns)
