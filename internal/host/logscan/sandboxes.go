@@ -97,7 +97,8 @@ func LastPodError(log string, exited bool, now time.Time) string {
 			return shorten(text)
 		}
 	}
-	if _, message, _ := strings.Cut(lines[len(lines)-1], " "); exited {
+	// A line without a time is the kubelet's, which says that the log is gone.
+	if stamp, message, _ := strings.Cut(lines[len(lines)-1], " "); exited && !timeOf(stamp).IsZero() {
 		return shorten(message)
 	}
 	return ""

@@ -32,6 +32,7 @@ func TestLastPodError(t *testing.T) {
 		want   string
 	}{
 		{at + "Corefile:13 - Unknown directive 'proxy'\n", true, now, "Corefile:13 - Unknown directive 'proxy'"},
+		{"unable to retrieve container logs for containerd://fdd57be8", true, now, ""},
 		{at + "CoreDNS-1.12.0\n", false, now, ""},
 		{at + "[ERROR] plugin/errors: 2 1.2. HINFO: read udp: i/o timeout\n", false, now, ""},
 		{at + "E0105 18:00:00.5 1 reflector.go:158] no route to host\n" + at + "I0105 18:00:00.6 1 proxier.go:1] syncing\n", false, now, "no route to host"},

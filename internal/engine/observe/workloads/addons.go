@@ -105,8 +105,15 @@ func (n Node) explain(ctx context.Context, all []addOn) []cluster.AddOnPod {
 		}
 		exited := container.State.Terminated != nil || failure != "" && container.LastTerminationState.Terminated != nil
 		previous := exited && container.State.Running != nil // a waiting container's log is that of its last run
-		log, _ := n.API.LogTail(ctx, &a.pod, cmp.Or(container.Name, a.pod.Spec.Containers[0].Name), previous)
-		return cluster.AddOnPod{Link: a.link, Pod: nameOf(&a.pod), Node: a.pod.Spec.NodeName, Failure: failure, Error: logscan.LastPodError(log, exited, time.Now())}
+		lastError := func(previous bool) string {
+			log, _ := n.API.LogTail(ctx, &a.pod, cmp.Or(container.Name, a.pod.Spec.Containers[0].Name), previous)
+			return logscan.LastPodError(log, exited, time.Now())
+		}
+		why := lastError(previous)
+		if why == "" && previous { // it has exited again, and the kubelet has removed the earlier run
+			why = lastError(false)
+		}
+		return cluster.AddOnPod{Link: a.link, Pod: nameOf(&a.pod), Node: a.pod.Spec.NodeName, Failure: failure, Error: why}
 	})
 }
 
