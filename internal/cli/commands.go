@@ -6,6 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/command/audit"
 	"github.com/salvor-project/salvor/internal/cli/command/cases"
 	"github.com/salvor-project/salvor/internal/cli/command/certs"
+	"github.com/salvor-project/salvor/internal/cli/command/changes"
 	"github.com/salvor-project/salvor/internal/cli/command/demo"
 	"github.com/salvor-project/salvor/internal/cli/command/diagnosis"
 	"github.com/salvor-project/salvor/internal/cli/command/drill"
@@ -57,7 +58,7 @@ func addCommands(sess *session.Session, root *cobra.Command) {
 		demo.Command(sess), protect.Command(sess), status.Command(sess))
 	group("disaster", "During an outage:",
 		diagnosis.DiagnoseCommand(sess), diagnosis.ExplainCommand(sess), webconsole.Command(sess),
-		recovery.RecoverCommand(sess), recovery.RestoreCommand(sess), objects.UndeleteCommand(sess),
+		recovery.RecoverCommand(sess), recovery.RestoreCommand(sess), changes.UndoCommand(sess), objects.UndeleteCommand(sess),
 		under(noun("case", "Plan, resume, roll back or report on a recovery or another operation"),
 			cases.ListCommand, diagnosis.EvidenceCommand, recovery.PlanCommand, cases.ApplyCommand,
 			cases.ResumeCommand, cases.RollbackCommand, cases.ReportCommand, cases.CleanupCommand),
@@ -70,7 +71,7 @@ func addCommands(sess *session.Session, root *cobra.Command) {
 	group("admin", "Administration:",
 		status.FleetCommand(sess),
 		under(noun("cluster", "Verify and audit; manage certificates, power, self-healing and failover"),
-			cases.VerifyCommand, diagnosis.ChangesCommand, audit.Command, audit.RunbookCommand, certs.Command,
+			cases.VerifyCommand, changes.Command, audit.Command, audit.RunbookCommand, certs.Command,
 			power.Command, services.HealCommand, standby.Command, standby.BalancerCommand),
 		under(noun("setup", "Set up salvor.yaml, SSH host keys and the agent step by step"),
 			setup.InitCommand, setup.KnownHostsCommand, withLog(services.AgentCommand), versionCommand))

@@ -45,7 +45,7 @@ func visibleFlags(c *cobra.Command) (all []*pflag.Flag) {
 func TestCommandListIsShortAndComplete(t *testing.T) {
 	root := commandTree()
 	usage := root.UsageString()
-	if n := len(regexp.MustCompile(`(?m)^  [a-z-]+ +[A-Z]`).FindAllString(usage, -1)); n < 10 || n > 17 {
+	if n := len(regexp.MustCompile(`(?m)^  [a-z-]+ +[A-Z]`).FindAllString(usage, -1)); n < 10 || n > 18 {
 		t.Errorf("got %d commands, want about 15:\n%s", n, usage)
 	}
 	if strings.Index(usage, "\n  diagnose ") > strings.Index(usage, "\n  case ") {
@@ -125,6 +125,9 @@ var flagMeanings = map[string]string{
 	"new-cluster": "^the cluster was rebuilt",
 	"recipient":   "age or SSH public key",
 	"revision":    "this revision",
+	"rewind":      "downgrade of this `CASE` took away",
+	"since":       "`TIME`",
+	"conflict":    "^what to do .*: skip",
 	"scenario":    "scenario",
 	"scratch":     "^directory for .*cop(y|ies)",
 	"snapshot":    "snapshot",

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	casescmd "github.com/salvor-project/salvor/internal/cli/command/cases"
 	certscmd "github.com/salvor-project/salvor/internal/cli/command/certs"
+	"github.com/salvor-project/salvor/internal/cli/command/changes"
 	democmd "github.com/salvor-project/salvor/internal/cli/command/demo"
 	"github.com/salvor-project/salvor/internal/cli/command/diagnosis"
 	drillcmd "github.com/salvor-project/salvor/internal/cli/command/drill"
@@ -38,6 +39,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/repair/appcheck"
 	"github.com/salvor-project/salvor/internal/repair/certs"
+	edits "github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
@@ -48,10 +50,12 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 	"github.com/salvor-project/salvor/internal/workflow/fleet"
+	"github.com/salvor-project/salvor/internal/workflow/history"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 	"github.com/salvor-project/salvor/internal/workflow/putback"
 	"github.com/salvor-project/salvor/internal/workflow/standby"
 	"github.com/salvor-project/salvor/internal/workflow/status"
+	"github.com/salvor-project/salvor/internal/workflow/undo"
 	"github.com/salvor-project/salvor/test/jsondoc"
 )
 
@@ -61,7 +65,8 @@ func documents() []jsondoc.Document {
 		{Of: reflect.TypeFor[cluster.Known[int64]]()},
 		{Of: reflect.TypeFor[textForm]()},
 		{File: "facts", Kind: "Facts", By: "the file `facts.json` of a case", Of: reflect.TypeFor[cluster.Facts]()},
-		{File: "diagnose", Kind: "ChangeList", By: "`cluster changes`", Of: reflect.TypeFor[diagnosis.ChangeList]()},
+		{File: "diagnose", Kind: "ChangeList", By: "`cluster changes`", Of: reflect.TypeFor[changes.ChangeList]()},
+		{File: "diagnose", Kind: "Undo", By: "`undo --dry-run`", Of: reflect.TypeFor[undo.Preview]()},
 		{File: "diagnose", Kind: "Diagnosis", By: "`diagnose`; `recover`, if no plan could be made", Of: reflect.TypeFor[diagnose.Diagnosis]()},
 		{File: "recover", Kind: "Plan", By: "`plan`, `rollback`, `cleanup`", Of: reflect.TypeFor[plan.Plan]()},
 		{File: "recover", Of: reflect.TypeFor[casefile.Entry]()},
@@ -187,6 +192,13 @@ func names() map[reflect.Type]string {
 	return map[reflect.Type]string{
 		reflect.TypeFor[textForm]():                "Text",
 		reflect.TypeFor[stepForm]():                "Step",
+		reflect.TypeFor[edits.Change]():            "Object change",
+		reflect.TypeFor[edits.Action]():            "Change action",
+		reflect.TypeFor[edits.Field]():             "Changed field",
+		reflect.TypeFor[edits.Conflict]():          "Undo conflict",
+		reflect.TypeFor[history.Source]():          "Change source",
+		reflect.TypeFor[history.SourceKind]():      "Change source kind",
+		reflect.TypeFor[undo.Outcome]():            "Undone object",
 		reflect.TypeFor[diagnose.Step]():           "Next step",
 		reflect.TypeFor[diagnose.Command]():        "Salvor command",
 		reflect.TypeFor[upgrade.Node]():            "Node versions",

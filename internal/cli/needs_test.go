@@ -15,7 +15,7 @@ import (
 )
 
 // worksWithoutHosts lists the commands that need only the API, the vault, a case or a file.
-const worksWithoutHosts = `demo, protect, status, fleet, console, diagnose, explain, undelete, case, cases, apply, resume, rollback, report, cleanup,
+const worksWithoutHosts = `demo, protect, status, fleet, console, diagnose, explain, changes, undo, undelete, case, cases, apply, resume, rollback, report, cleanup,
 workloads, quarantine, quarantine show, quarantine lift, nodes, nodes release, nodes return, nodes hold, nodes replace,
 volumes, volumes rebind, volumes restore, apps, backup, browse, export, drill, guard,
 vault, vault init, vault ls, vault status, vault get, vault check, vault prove, vault prune, vault hold, vault release, vault complete, vault key, vault key check,
@@ -46,7 +46,7 @@ func TestProviderOwnedCommands(t *testing.T) {
 }
 
 // worksWithEmbeddedMembers lists the commands that support k3s, or that read no salvor.yaml.
-const worksWithEmbeddedMembers = `demo, protect, status, fleet, console, diagnose, changes, explain, recover, restore, undelete,
+const worksWithEmbeddedMembers = `demo, protect, status, fleet, console, diagnose, changes, explain, recover, restore, undo, undelete,
 case, cases, evidence, plan, apply, resume, rollback, report, cleanup, workloads, quarantine, quarantine show, quarantine lift,
 nodes, nodes release, nodes return, nodes hold, nodes replace, volumes, volumes rebind, volumes restore, apps,
 backup, timeline, browse, export, drill, guard, vault, vault init, vault ls, vault status, vault get, vault put-back, vault check,

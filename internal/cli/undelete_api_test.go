@@ -53,7 +53,7 @@ func newFilledAPIFixture(t testing.TB, data string, fill func(apiFixture), flags
 	keys := filepath.Join(dir, "encryption.yaml") // Secrets are encrypted, so Salvor needs the host's keys
 	check(t, os.WriteFile(keys, []byte(`kind: EncryptionConfiguration
 apiVersion: apiserver.config.k8s.io/v1
-resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: key1, secret: MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=}]}}, {identity: {}}]}]
+resources: [{resources: [secrets, vaults.example.com], providers: [{aescbc: {keys: [{name: key1, secret: MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=}]}}, {identity: {}}]}]
 `), 0o600))
 	on := func(s apiserver.Server) apiFixture {
 		return apiFixture{etcdFixture{TB: t, dir: dir}, s.Client(t), s.Etcd, s}

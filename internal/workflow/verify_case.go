@@ -100,6 +100,8 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 	switch {
 	case v.Passed && omits && p.Task == plan.TaskVelero:
 		return i18n.WithHint(ErrIncomplete, "see the plan's warning about each PVC; if you need its data, fix the cause and run `salvor workloads volumes restore` again")
+	case v.Passed && omits && p.Task != plan.TaskUndelete:
+		return i18n.WithHint(ErrIncomplete, "`salvor undo --dry-run`, with the IDs from `salvor cluster changes`, says why an object is skipped")
 	case v.Passed && omits:
 		return i18n.WithHint(ErrIncomplete, "fix the cause, then run the same `salvor undelete` command again")
 	case v.Passed:

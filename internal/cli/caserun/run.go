@@ -86,7 +86,7 @@ func ShowResult(ui *console.UI, r workflow.Result) error {
 // showExpiredWaits prints the quotas and webhooks that an undelete stopped waiting for. They are
 // findings, because the restored pods may have escaped them.
 func showExpiredWaits(ui *console.UI, r workflow.Result) error {
-	if r.Plan.Task != plan.TaskUndelete {
+	if r.Plan.Task != plan.TaskUndelete && r.Plan.Task != plan.TaskUndo {
 		return nil
 	}
 	entries, err := casefile.ReadJournal(r.CaseDir.Path(casefile.JournalFile))

@@ -43,6 +43,9 @@ func (s *Observe) AddFlags(c *cobra.Command) {
 	c.Flags().StringSliceVar(&s.addressChanges, "readdress", nil, "IP addresses or DNS names that have changed, as OLD=NEW; recover and restore update the hosts, the cluster and salvor.yaml")
 }
 
+// UseDefaultTimeout lets Load work without the flags that AddFlags has and AddClusterFlags lacks.
+func (s *Observe) UseDefaultTimeout() { s.timeout = workflow.DefaultTimeout }
+
 // AddClusterFlags adds only the flags that find the cluster and its vault.
 func (s *Observe) AddClusterFlags(c *cobra.Command) {
 	s.hosts.AddFlags(c)

@@ -69,6 +69,8 @@ func (t Task) Text() i18n.Text {
 		return i18n.Textf("disabling a host that has not joined")
 	case TaskPutBack:
 		return i18n.Textf("file restore from a backup")
+	case TaskUndo:
+		return i18n.Textf("undo of changes")
 	case TaskUndelete:
 		return i18n.Textf("deleted objects")
 	}

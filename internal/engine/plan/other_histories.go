@@ -54,3 +54,14 @@ func (p Plan) UndeleteAdvice() (advice []i18n.Text) {
 	}
 	return advice
 }
+
+// ReplacedData returns where a rewind or a downgrade leaves the newest data that it replaces.
+func (p Plan) ReplacedData(f cluster.Facts) (cluster.Source, bool) {
+	if !p.has(rewinds) && p.Downgrade == nil || !p.Source.Revision.OK {
+		return cluster.Source{}, false
+	}
+	b := builder{plan: p}
+	b.facts = f
+	newest := b.sourceAfterwards(cluster.Source{Kind: cluster.SourceSurvivor, Name: MostAdvancedMember(f, p.Source.Revision.Value)})
+	return newest, newest.Kind == cluster.SourceCopy
+}

@@ -43,6 +43,8 @@ func (t Task) Traits() (traits TaskTraits) {
 		traits.InsteadOfResume = i18n.Textf("run `salvor protect --remove` to remove the remaining agents, or `salvor protect` to install them again")
 	case TaskCertificates, TaskNewCA:
 		traits.ReplacesCertificates = true
+	case TaskUndo:
+		traits.Purpose = i18n.Textf("undo changes to objects")
 	case TaskUndelete:
 		traits.Purpose = i18n.Textf("recreate deleted objects")
 		traits.Prevention = i18n.Textf("Find who deleted the objects in the API server's audit log, and review their permissions: `kubectl auth can-i --list --as USER`.")

@@ -6,12 +6,16 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
 // TaskUndelete recreates deleted Kubernetes objects.
 const TaskUndelete Task = "undelete"
+
+// TaskUndo undoes changes to Kubernetes objects.
+const TaskUndo Task = "undo"
 
 // FieldManager returns the field manager name under which a case writes objects. It identifies the
 // objects that the case created.
@@ -47,6 +51,21 @@ func (r ObjectRestore) keepsPaused() bool { return r.Paused > 0 && len(r.Omitted
 // Undelete returns a plan that restores objects through the API server on host. Their contents must be
 // copied to that host first.
 func Undelete(cfg cluster.Config, host string, r ObjectRestore, caseName string) (Plan, error) {
+	return Compose(TaskUndelete, cfg, caseName, r.steps(cfg, host, caseName), r.warnings()...)
+}
+
+// Undo is Undelete for the objects of an undo. destroyed names those whose data is deleted with them.
+func Undo(cfg cluster.Config, host string, r ObjectRestore, destroyed []string, caseName string) (Plan, error) {
+	p, err := Compose(TaskUndo, cfg, caseName, r.steps(cfg, host, caseName), r.warnings()...)
+	if err != nil || len(destroyed) == 0 {
+		return p, err
+	}
+	amount := cluster.Unknown[int64]("the plan deletes %s with all the data in it, which no rollback brings back", strings.Join(destroyed, ", "))
+	p.Loss = selection.Loss{Revisions: amount, Objects: amount}
+	return p.sealed()
+}
+
+func (r ObjectRestore) steps(cfg cluster.Config, host, caseName string) []Step {
 	h, _ := cfg.Host(host)
 	work := recreate.ListedWork{List: r.List, From: FetchedDir(h, caseName), Aside: replacedDir(h, caseName), Manager: FieldManager(caseName),
 		KeepPaused: r.keepsPaused()}
@@ -62,7 +81,7 @@ func Undelete(cfg cluster.Config, host string, r ObjectRestore, caseName string)
 	if len(r.Workloads) > 0 {
 		s.then(host, host, action.AwaitWorkloads{Workloads: r.Workloads, Timeout: r.Wait})
 	}
-	return Compose(TaskUndelete, cfg, caseName, s.steps, r.warnings()...)
+	return s.steps
 }
 
 func (r ObjectRestore) warnings() []i18n.Text {

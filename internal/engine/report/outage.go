@@ -66,6 +66,9 @@ func (o Options) outlineChange(c cluster.SetupChange, now time.Time, limit int) 
 	return out
 }
 
+// FileDiff returns all changed lines of a file or setting.
+func (o Options) FileDiff(c cluster.SetupChange) []string { return o.diffLines(c, len(c.Lines)) }
+
 func (o Options) diffLines(c cluster.SetupChange, limit int) (lines []string) {
 	for _, l := range c.Lines {
 		text := strings.TrimPrefix(strings.TrimSpace(l.Text), "- ")
@@ -154,8 +157,8 @@ func (o Options) outlineChanges(f cluster.Facts, limit int) (all []ChangeOutline
 	return all
 }
 
-// Changes writes what has changed on each host since it last worked.
-func Changes(w io.Writer, f cluster.Facts, o Options) error {
+// HostChanges writes for each host whether its files have changed since it last worked.
+func HostChanges(w io.Writer, f cluster.Facts, o Options) error {
 	s := &screen{w: w, o: o}
 	for _, h := range f.Hosts {
 		changes, recorded := h.Node.Setup.Value.AllChanges(), h.LastKnownGood()
@@ -163,12 +166,9 @@ func Changes(w io.Writer, f cluster.Facts, o Options) error {
 		case len(changes) > 0:
 			s.item(MarkWarn, o.labelled(h.Name, o.text(i18n.Plural(len(changes), "%d change", "%d changes"))))
 		case recorded.OK:
-			s.item(MarkGood, o.sayf("%s: nothing has changed since it last started and worked", h.Name))
+			s.item(MarkGood, o.sayf("%s: its files and settings have not changed since it last started and worked", h.Name))
 		case f.Config.IsControlPlane(h.Name):
 			s.item(MarkOpen, o.labelled(h.Name, o.text(recorded.Explain())))
-		}
-		for _, c := range changes {
-			s.change(o.outlineChange(c, h.Reached.Value.Clock, len(c.Lines)))
 		}
 	}
 	return s.err

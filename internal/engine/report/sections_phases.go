@@ -52,7 +52,7 @@ func (o Options) phaseResult(x PhaseProgress) (Mark, string) {
 
 func (t builder) recreatedObjects() (names []string) {
 	for _, s := range t.c.Plan.Steps {
-		if a, ok := s.Action.(action.MakeObjects); ok {
+		if a, ok := s.Action.(action.MakeObjects); ok && !a.HasEdits() {
 			for _, item := range a.Objects {
 				names = append(names, codeSpan(item.Ref.String()))
 			}

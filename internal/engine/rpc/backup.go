@@ -215,6 +215,7 @@ func Sources() transport.Sources {
 		}),
 		goldenSource:   sourceOf(serveGolden),
 		storedSource:   sourceOf(serveStoredRecords),
+		writesSource:   sourceOf(serveWrites),
 		digestSource:   sourceOf(serveDigests),
 		uploadedSource: sourceOf(serveUploaded),
 		recordsSource: sourceOf(func(ctx context.Context, p recordsParams, w io.Writer) (collect.Records, error) {

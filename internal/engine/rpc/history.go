@@ -2,16 +2,19 @@ package rpc
 
 import (
 	"context"
+	"io"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/deletions"
 )
 
 const (
 	methodDeleted = "history.deleted"
 	methodAudited = "history.audited"
+	writesSource  = "writes"
 )
 
 type historyParams struct {
@@ -19,7 +22,8 @@ type historyParams struct {
 	Member string `json:"member,omitempty"`
 	Since  int64  `json:"since,omitempty"`
 	// From is a time on the host's clock.
-	From time.Time `json:"from,omitzero"`
+	From   time.Time `json:"from,omitzero"`
+	Writes bool      `json:"writes,omitempty"`
 }
 
 // Deleted returns one page of the objects that were deleted since a revision, according to a member
@@ -28,9 +32,10 @@ func (h *Host) Deleted(ctx context.Context, cfg cluster.Config, member string, s
 	return ask[deletions.Page](ctx, h, methodDeleted, historyParams{request: h.request(cfg), Member: member, Since: since})
 }
 
-// Audited returns the deletions in the audit log of the host's API server since the given time.
-func (h *Host) Audited(ctx context.Context, cfg cluster.Config, from time.Time) (deletions.Requests, error) {
-	return ask[deletions.Requests](ctx, h, methodAudited, historyParams{request: h.request(cfg), From: from})
+// Audited returns the deletions in the audit log of the host's API server since the given time, and
+// with writes also the creations and edits.
+func (h *Host) Audited(ctx context.Context, cfg cluster.Config, from time.Time, writes bool) (deletions.Requests, error) {
+	return ask[deletions.Requests](ctx, h, methodAudited, historyParams{request: h.request(cfg), From: from, Writes: writes})
 }
 
 func serveDeleted(ctx context.Context, p historyParams, _ func(transport.Progress)) (any, error) {
@@ -38,5 +43,14 @@ func serveDeleted(ctx context.Context, p historyParams, _ func(transport.Progres
 }
 
 func serveAudited(_ context.Context, p historyParams, _ func(transport.Progress)) (any, error) {
-	return deletions.Audited("", p.From)
+	return deletions.Audited("", p.From, p.Writes)
+}
+
+// Writes streams a member's writes since a time, as changes.SendWrites does. The stream's result is a changes.Reach.
+func (h *Host) Writes(ctx context.Context, cfg cluster.Config, member string, from time.Time) (Source, error) {
+	return h.stream(ctx, writesSource, historyParams{request: h.request(cfg), Member: member, From: from})
+}
+
+func serveWrites(ctx context.Context, p historyParams, w io.Writer) (changes.Reach, error) {
+	return changes.SendWrites(ctx, p.Config, p.Member, p.From, w)
 }

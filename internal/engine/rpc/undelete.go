@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"encoding/json"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -28,4 +29,13 @@ func serveTry(ctx context.Context, p tryParams, _ func(transport.Progress)) (any
 	}
 	defer c.Close()
 	return recreate.NewAPI(c).Try(ctx, p.Question)
+}
+
+// Object is Get for an object that will be written again. It keeps large integers exact.
+func (h *Host) Object(ctx context.Context, cfg cluster.Config, r recreate.Ref) (map[string]any, error) {
+	text, err := callWith[json.RawMessage](ctx, h, cfg, methodGet, r.Path())
+	if err != nil || len(text) == 0 {
+		return nil, err
+	}
+	return recreate.Decode(text)
 }

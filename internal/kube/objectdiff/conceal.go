@@ -111,3 +111,12 @@ func (c concealed) item(i int) concealed {
 	}
 	return concealed{actual[i], shown[i]}
 }
+
+// Concealed returns a copy of an object that is safe to show, as in YAML. It returns nil if that fails.
+func Concealed(object map[string]any) map[string]any {
+	c, err := conceal(object)
+	if err != nil {
+		return nil
+	}
+	return edit.Map(c.shown)
+}

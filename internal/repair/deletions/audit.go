@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// Request is a deletion recorded in an API server's audit log.
+// Request is a deletion or another write, as recorded in an API server's audit log.
 type Request struct {
 	At time.Time `json:"at"`
 	// User made the request. As is the impersonated user, if any. Program is the client, such as
@@ -29,6 +29,8 @@ type Request struct {
 	Resource  string `json:"resource"`
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name,omitempty"`
+	// Writes is true for a creation or an edit.
+	Writes bool `json:"writes,omitempty"`
 }
 
 // Requests are the deletions in the audit log of one host's API server.
@@ -46,8 +48,8 @@ const (
 )
 
 // Audited returns the deletions since a time from the audit log of this host's API server. root is
-// prepended to every path; only tests set it.
-func Audited(root string, since time.Time) (Requests, error) {
+// prepended to every path; only tests set it. withWrites adds the creations and edits, except those by Kubernetes.
+func Audited(root string, since time.Time, withWrites bool) (Requests, error) {
 	programs, err := node.Programs(root)
 	for _, p := range programs {
 		path := p.Flags["audit-log-path"]
@@ -59,15 +61,15 @@ func Audited(root string, since time.Time) (Requests, error) {
 			return Requests{Log: path}, i18n.Errorf("read the audit log: %w", err)
 		}
 		defer f.Close()
-		list, err := readDeletions(f, since)
+		list, err := readRequests(f, since, withWrites)
 		return Requests{Log: path, List: list}, err
 	}
 	return Requests{}, err
 }
 
-// readDeletions parses the end of an audit log. It skips invalid JSON, because the first line may
+// readRequests parses the end of an audit log. It skips invalid JSON, because the first line may
 // be cut off and the last may still be being written.
-func readDeletions(f io.ReadSeeker, since time.Time) ([]Request, error) {
+func readRequests(f io.ReadSeeker, since time.Time, withWrites bool) ([]Request, error) {
 	if end, err := f.Seek(0, io.SeekEnd); err != nil {
 		return nil, i18n.Errorf("read the audit log: %w", err)
 	} else if _, err := f.Seek(max(0, end-auditTail), io.SeekStart); err != nil {
@@ -76,7 +78,7 @@ func readDeletions(f io.ReadSeeker, since time.Time) ([]Request, error) {
 	var out []Request
 	for r := bufio.NewReaderSize(f, 1<<16); ; {
 		line, err := r.ReadString('\n')
-		if strings.Contains(line, `"verb":"delete`) {
+		if strings.Contains(line, `"verb":"delete`) || withWrites && mayBeUserWrite(line) {
 			if q, ok := parseRequest(line); ok && !q.At.Before(since) {
 				out = append(out, q)
 			}
@@ -90,8 +92,14 @@ func readDeletions(f io.ReadSeeker, since time.Time) ([]Request, error) {
 	}
 }
 
+func mayBeUserWrite(line string) bool {
+	has := func(part string) bool { return strings.Contains(line, part) }
+	return slices.ContainsFunc([]string{`"verb":"create"`, `"verb":"update"`, `"verb":"patch"`}, has) &&
+		!slices.ContainsFunc([]string{`"resource":"leases"`, `"resource":"events"`, `accessreviews"`, `"resource":"tokenreviews"`, `"username":"system:node:`}, has)
+}
+
 // parseRequest parses one line (k8s.io/apiserver/pkg/apis/audit/v1, Event). It returns false unless
-// the line records a successful deletion.
+// the line records a successful write that was not a dry run.
 func parseRequest(line string) (Request, bool) {
 	type user struct {
 		Username string `json:"username"`
@@ -99,6 +107,7 @@ func parseRequest(line string) (Request, bool) {
 	var e struct {
 		Stage     string   `json:"stage"`
 		Verb      string   `json:"verb"`
+		URI       string   `json:"requestURI"`
 		User      user     `json:"user"`
 		As        *user    `json:"impersonatedUser"`
 		Addresses []string `json:"sourceIPs"`
@@ -116,11 +125,12 @@ func parseRequest(line string) (Request, bool) {
 		Received time.Time `json:"requestReceivedTimestamp"`
 	}
 	if json.Unmarshal([]byte(line), &e) != nil || e.Stage != "ResponseComplete" || e.Response.Code/100 != 2 ||
-		!slices.Contains([]string{"delete", "deletecollection"}, e.Verb) || e.Object.Resource == "" || e.Object.Subresource != "" {
+		!slices.Contains([]string{"delete", "deletecollection", "create", "update", "patch"}, e.Verb) || strings.Contains(e.URI, "dryRun=") ||
+		e.Object.Resource == "" || e.Object.Subresource != "" && e.Object.Subresource != "scale" {
 		return Request{}, false
 	}
 	program, _, _ := strings.Cut(e.Agent, " ")
-	q := Request{At: e.Received.UTC(), User: e.User.Username, Program: program,
+	q := Request{At: e.Received.UTC(), User: e.User.Username, Program: program, Writes: !strings.HasPrefix(e.Verb, "delete"),
 		Group: e.Object.Group, Resource: e.Object.Resource, Namespace: e.Object.Namespace, Name: e.Object.Name}
 	if e.As != nil {
 		q.As = e.As.Username

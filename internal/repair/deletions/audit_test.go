@@ -44,17 +44,21 @@ spec: {containers: [{name: kube-apiserver, command: [kube-apiserver, --audit-log
 		t.Fatal(err)
 	}
 	for last := range wait.Attempts() {
-		r, err := Audited(root, begun)
+		r, err := Audited(root, begun.Add(-time.Minute), true)
 		if err != nil {
 			t.Fatal(err)
 		}
+		wasCreated := false
 		for _, q := range r.List {
 			if q.User == "admin" && q.Program == "salvor" && q.Resource == "configmaps" && q.Namespace == "default" && q.Name == "a" && q.Group == "" {
-				return
+				if wasCreated && !q.Writes {
+					return
+				}
+				wasCreated = q.Writes
 			}
 		}
 		if last {
-			t.Fatalf("the deletion is not in the log: %+v", r)
+			t.Fatalf("the creation and the deletion are not in the log: %+v", r)
 		}
 	}
 }

@@ -45,7 +45,7 @@ func TestAudited(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if r, err := Audited(root, at(0)); err != nil || r.Log != "" {
+	if r, err := Audited(root, at(0), false); err != nil || r.Log != "" {
 		t.Errorf("without an API server: %+v, %v", r, err)
 	}
 	write("/etc/kubernetes/manifests/kube-apiserver.yaml", `apiVersion: v1
@@ -72,7 +72,7 @@ spec:
 		event("delete", "ResponseComplete", "200", "web", "", recent),
 		event("deletecollection", "ResponseComplete", "200", "", `"impersonatedUser":{"username":"bob"},`, recent),
 		`{"verb":"delete","stage":"Resp`}, "\n"))
-	got, err := Audited(root, at(0))
+	got, err := Audited(root, at(0), false)
 	if err != nil {
 		t.Fatal(err)
 	}

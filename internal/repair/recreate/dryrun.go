@@ -38,6 +38,11 @@ const (
 	Kept Change = "keep"
 	// Rebound means that an existing PVC is recreated on its former volume.
 	Rebound Change = "rebind"
+	// Edited means that some fields of an object are set, and Recreated that it is deleted and created again
+	// for that. Removed means that it is deleted.
+	Edited    Change = "edit"
+	Recreated Change = "recreate"
+	Removed   Change = "delete"
 )
 
 // Question is a request for a dry run. Objects are in creation order, and may be one of several
@@ -175,6 +180,9 @@ func (t *dryRun) cancel(n Need) {
 
 // evaluate converts an object if necessary, tries it, and checks what it needs in order to work.
 func (t *dryRun) evaluate(ctx context.Context, o *Object) (Tried, error) {
+	if o.Intent != "" {
+		return t.tryEdit(ctx, *o)
+	}
 	if !o.Unreadable.IsZero() {
 		if o.Dependency {
 			if absent, err := t.isAbsent(ctx, o.ID()); !absent {

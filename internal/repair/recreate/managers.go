@@ -13,6 +13,9 @@ func isComponent(manager string) bool {
 	return strings.HasPrefix(manager, "kube-") || manager == combinedManager
 }
 
+// IsControlPlane reports whether a field manager belongs to the control plane.
+func IsControlPlane(manager string) bool { return isComponent(manager) || bootstraps(manager, "") }
+
 // bootstraps reports whether a field manager writes objects of this kind in every new cluster.
 func bootstraps(manager, kind string) bool {
 	name, _, _ := strings.Cut(manager, "@") // a supervisor appends its node's name

@@ -91,6 +91,8 @@ type Object struct {
 	KeepExisting bool `json:"keepExisting,omitempty"`
 	// SourceClass is a PVC's StorageClass, if that is the one in the source and the user has not released it.
 	SourceClass Ref `json:"sourceClass,omitzero"`
+	// Intent is set if Body is an Edit's content. Recreated allows that, but only if an update is not possible.
+	Intent Change `json:"intent,omitempty"`
 	// Snapshot is the newest VolumeSnapshot of a PVC.
 	Snapshot Need `json:"snapshot,omitzero"`
 }

@@ -71,6 +71,8 @@ const (
 	WhyNoContent Why = "no-content"
 	// WhySameDirectory is for the PVC of a copy whose new volume may be the source's directory.
 	WhySameDirectory Why = "same-directory"
+	// WhyImmutable is for an edit of a field that cannot be changed.
+	WhyImmutable Why = "immutable"
 )
 
 // SkipReason returns why an object should not be recreated, based only on the object itself, or ""
@@ -250,6 +252,8 @@ func (t Tried) ExplainWhy() i18n.Text {
 		return i18n.Textf("it cannot be rebound: %s", t.ExplainDetail())
 	case WhySameDirectory:
 		return i18n.Textf("the StorageClass %[1]s names directories after PVCs, so a new volume may be the source's; use --map-storage-class, or if it is not, add --release storageclass/%[1]s", t.ExplainDetail())
+	case WhyImmutable:
+		return i18n.Textf("a field is immutable; to delete the object and create it again, add --allow-delete")
 	case WhyNoContent:
 		return i18n.Textf("their VolumeSnapshotContent is not available; if the snapshot still exists, restore the content by name first")
 	}

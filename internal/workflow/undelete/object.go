@@ -1,7 +1,6 @@
 package undelete
 
 import (
-	"bytes"
 	"cmp"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -31,13 +30,10 @@ func decode(o objects.Object) Decoded {
 }
 
 func content(o objects.Object) (map[string]any, error) {
-	switch {
-	case o.Group == "autoscaling": // v1 has its status in annotations, and every supported release serves v2
-		return o.Current()
-	case bytes.HasPrefix(o.Stored, []byte("{")) && !o.IsDefinition(): // keeps fields that are newer than Salvor
-		return recreate.Decode(o.Stored)
+	if o.Unreadable != nil {
+		return nil, o.Unreadable
 	}
-	return o.Map()
+	return recreate.DecodeStored(o.Ref, o.Stored)
 }
 
 // refOf returns an object's reference. The resource stands in for the kind of an unreadable custom resource.

@@ -6,15 +6,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/workflow/contents"
 )
 
-// maxNamed is the number of objects that a plan names itself. A plan is copied several times in memory, and
-// is sent to its host as one message.
-const maxNamed = 20000
-
 // Plan builds the plan for a preview. It has only the hashes of the objects, because they may be secrets.
-// Contents.Stage must copy them to the host before the plan runs.
-func Plan(cfg cluster.Config, p Preview, contents Contents, caseName string) (plan.Plan, error) {
+// contents.File.Stage must copy them to the host before the plan runs.
+func Plan(cfg cluster.Config, p Preview, staged contents.File, caseName string) (plan.Plan, error) {
 	r := plan.ObjectRestore{Mode: p.Mode, Omitted: p.omitted, Paused: p.paused, Unproven: p.Unproven, UntrustedSigner: p.untrustedSigner,
 		Wait: cluster.Duration(p.wait), Objects: make([]recreate.Item, 0, len(p.Changes))}
 	for i, t := range p.Changes {
@@ -33,12 +30,9 @@ func Plan(cfg cluster.Config, p Preview, contents Contents, caseName string) (pl
 	if p.wait > 0 {
 		r.Workloads = p.workloads()
 	}
-	if len(r.Objects) > maxNamed {
-		list, err := recreate.NewList(r.Objects, contents.addLine)
-		if err != nil {
-			return plan.Plan{}, err
-		}
-		r.Objects, r.List = nil, list
+	var err error
+	if r.Objects, r.List, err = staged.Items(r.Objects); err != nil {
+		return plan.Plan{}, err
 	}
 	return plan.Undelete(cfg, p.Host, r, caseName)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/rewrite"
+	"github.com/salvor-project/salvor/internal/workflow/contents"
 )
 
 // Preview is the result of a server-side dry run.
@@ -104,7 +105,7 @@ type Choices struct {
 	// Wait is how long to wait for the workloads to become ready. Zero means not to wait.
 	Wait time.Duration
 	// Contents receives the objects to write.
-	Contents Contents
+	Contents contents.File
 }
 
 // DryRun asks an API server what would happen to the objects that were picked from a pool.
@@ -140,11 +141,11 @@ func DryRun(ctx context.Context, fleet *rpc.Fleet, from Pool, p Picked, c Choice
 }
 
 // add sorts results of a dry run into changes and objects that are left alone.
-func (p *Preview) add(picked Picked, tried []recreate.Tried, contents Contents) error {
+func (p *Preview) add(picked Picked, tried []recreate.Tried, staged contents.File) error {
 	for _, t := range tried {
 		switch {
 		case t.Change != "":
-			digest, err := contents.add(t.Body)
+			digest, err := staged.Add(t.Body)
 			if err != nil {
 				return err
 			}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/workflow/contents"
 )
 
 func TestPlanListsWhatCannotBeRestored(t *testing.T) {
@@ -33,10 +34,10 @@ func TestPlanListsWhatCannotBeRestored(t *testing.T) {
 	} {
 		picked := Picked{named: map[recreate.Need]bool{two.ID(): c.named}}
 		preview := Preview{Host: "cp-1"}
-		if err := preview.add(picked, []recreate.Tried{{Ref: one, Change: recreate.Created}, {Ref: two, Why: c.why}}, Contents{}); err != nil {
+		if err := preview.add(picked, []recreate.Tried{{Ref: one, Change: recreate.Created}, {Ref: two, Why: c.why}}, contents.File{}); err != nil {
 			t.Fatal(err)
 		}
-		p, err := Plan(cfg, preview, Contents{}, "case")
+		p, err := Plan(cfg, preview, contents.File{}, "case")
 		if err != nil {
 			t.Fatal(err)
 		}

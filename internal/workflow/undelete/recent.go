@@ -3,7 +3,6 @@ package undelete
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -13,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/deletions"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
-	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/internal/workflow/history"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -54,7 +53,9 @@ type Recent struct {
 func ReadRecent(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
 	r, err := readHistory(ctx, fleet)
 	if err == nil && !r.Managed {
-		r.readAuditLogs(ctx, fleet)
+		audit := history.ReadAuditLogs(ctx, fleet, r.Since.Add(-time.Minute), false)
+		r.Audited, r.AuditErrors = audit.Read, audit.Errors
+		r.attribute(audit.Requests)
 	}
 	return r, err
 }
@@ -70,7 +71,7 @@ func readHistory(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
 	}
 	var r Recent
 	var pages []deletions.Page
-	keys := sync.OnceValue(func() kube.Encryption { return hostKeys(ctx, fleet) })
+	keys := sync.OnceValue(func() kube.Encryption { return history.HostKeys(ctx, fleet) })
 	for next := int64(1); next > 0; {
 		p, err := host.Deleted(ctx, fleet.Config, member, next)
 		if err != nil {
@@ -98,22 +99,6 @@ func readHistory(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
 	return r, nil
 }
 
-// hostKeys returns the API servers' encryption keys. Without them, only the name of an encrypted
-// object is known.
-func hostKeys(ctx context.Context, fleet *rpc.Fleet) kube.Encryption {
-	var b bundle.Bundle
-	for _, n := range fleet.Config.APIServers() {
-		h, err := fleet.Host(n.Host)
-		if err != nil {
-			continue
-		}
-		if files, err := h.Bundle(ctx, fleet.Config); err == nil {
-			b.Hosts = append(b.Hosts, files)
-		}
-	}
-	return b.Encryption()
-}
-
 // decodeDeleted decodes a deleted object. It calls keys only if the value is encrypted.
 func decodeDeleted(d deletions.Deleted, keys func() kube.Encryption) (Decoded, bool) {
 	var encryption kube.Encryption
@@ -122,33 +107,6 @@ func decodeDeleted(d deletions.Deleted, keys func() kube.Encryption) (Decoded, b
 	}
 	o, is := objects.Read(d.Key, d.Value, d.Created, d.Modified, encryption)
 	return decode(o), is
-}
-
-// readAuditLogs searches the API servers' audit logs for the request behind each deletion.
-func (r *Recent) readAuditLogs(ctx context.Context, fleet *rpc.Fleet) {
-	from := r.Since.Add(-time.Minute)
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	var requests []deletions.Request
-	for _, n := range fleet.Config.APIServers() {
-		wg.Go(func() {
-			h, err := fleet.Host(n.Host)
-			if err != nil {
-				return
-			}
-			audit, err := h.Audited(ctx, fleet.Config, from)
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				r.AuditErrors = append(r.AuditErrors, i18n.ErrorText(rpc.WithHost(n.Host, err)))
-			}
-			r.Audited = r.Audited || audit.Log != "" && err == nil
-			requests = append(requests, audit.List...)
-		})
-	}
-	wg.Wait()
-	slices.SortFunc(r.AuditErrors, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
-	r.attribute(requests)
 }
 
 // attribute finds the request that deleted each object: the last one for its name or its whole

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/command/changes"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -49,7 +50,7 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 			return err
 		}
 		defer fleet.Close()
-		_, err = caserun.Run(c.Context(), sess, fleet, workflow.Case{
+		r, err := caserun.Run(c.Context(), sess, fleet, workflow.Case{
 			Name: directory.Name(),
 			Plan: func(ctx context.Context, _ string) (plan.Plan, error) {
 				if !p.Task.IsIncident() { // a task's steps check the hosts themselves
@@ -64,6 +65,7 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 			Prepare: func(context.Context) error { return sess.SaveCaseMoves(p, p.Config.Moves) },
 			Save:    func(plan.Plan) (casefile.Directory, error) { return directory, nil },
 		})
+		changes.ShowRewound(c.Context(), sess, fleet, r)
 		return err
 	}
 	return c

@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/command/changes"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -66,6 +67,7 @@ hosts is used. That requires salvor.yaml, and --mirror selects the host.`,
 		if err = errors.Join(caserun.ShowResult(sess.UI, r), err); err == nil && p.Task == plan.TaskProtect && p.Undoes == "" {
 			return sess.UI.Printf("Next, to test your recovery key: salvor protect\n")
 		}
+		changes.ShowRewound(c.Context(), sess, fleet, r)
 		return err
 	}
 	return c

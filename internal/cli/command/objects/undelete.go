@@ -27,6 +27,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/rewrite"
 	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/contents"
 	"github.com/salvor-project/salvor/internal/workflow/undelete"
 )
 
@@ -222,16 +223,16 @@ func runUndelete(ctx context.Context, sess *session.Session, opts undeleteOption
 	if err != nil {
 		return err
 	}
-	contents, err := undelete.NewContents(opts.source.Scratch.Dir)
+	staged, err := contents.New(opts.source.Scratch.Dir)
 	if err != nil {
 		return err
 	}
-	defer contents.Close()
+	defer staged.Close()
 	var caseName, host string
 	_, err = caserun.Run(ctx, sess, fleet, workflow.Case{
 		Plan: func(ctx context.Context, name string) (p plan.Plan, err error) {
 			preview, err := undelete.DryRun(ctx, fleet, from.Pool, picked, undelete.Choices{Conflict: recreate.Conflict(opts.conflict), Case: name,
-				Elsewhere: opts.targetsOtherCluster() || opts.Mode != "", Rebind: opts.rebind, Wait: opts.wait, Contents: contents})
+				Elsewhere: opts.targetsOtherCluster() || opts.Mode != "", Rebind: opts.rebind, Wait: opts.wait, Contents: staged})
 			if err != nil {
 				return p, err
 			}
@@ -249,7 +250,7 @@ func runUndelete(ctx context.Context, sess *session.Session, opts undeleteOption
 			if err := from.Close(); err != nil {
 				return p, err
 			}
-			return undelete.Plan(fleet.Config, preview, contents, name)
+			return undelete.Plan(fleet.Config, preview, staged, name)
 		},
 		DryRun:  opts.dryRun,
 		Approve: caserun.Approver(sess.UI, sess.UI.Err, opts.approval),
@@ -258,7 +259,7 @@ func runUndelete(ctx context.Context, sess *session.Session, opts undeleteOption
 			if err != nil {
 				return err
 			}
-			return contents.Stage(ctx, h, caseName)
+			return staged.Stage(ctx, h, caseName)
 		},
 	})
 	if errors.Is(err, plan.ErrNothingToDo) { // all objects exist already

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	casescmd "github.com/salvor-project/salvor/internal/cli/command/cases"
 	certscmd "github.com/salvor-project/salvor/internal/cli/command/certs"
+	"github.com/salvor-project/salvor/internal/cli/command/changes"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -119,7 +120,9 @@ func (a *attempt) finish(ctx context.Context, fleet *rpc.Fleet, earlier *attempt
 		if earlier != nil && !hasRun && ui.IsJSON() { // a script must learn what was changed
 			a.result = earlier.result
 		}
-		return errors.Join(a.showDiagnosis(report.Diagnosis), caserun.ShowResult(ui, a.result), a.err)
+		err := errors.Join(a.showDiagnosis(report.Diagnosis), caserun.ShowResult(ui, a.result), a.err)
+		changes.ShowRewound(ctx, a.sess, fleet, a.result)
+		return err
 	case earlier != nil:
 		return a.finishEarlier(ctx, fleet, earlier)
 	}

@@ -28,6 +28,9 @@ func (MakeObjects) Traits() Traits {
 
 // Text implements Action.
 func (a MakeObjects) Text() i18n.Text {
+	if a.HasEdits() {
+		return i18n.New("action.edit-objects-back", "Undo the changes to %d {object|objects}; the current versions are saved in %s", len(a.Objects), a.Aside)
+	}
 	return i18n.New("action.make-objects", "Recreate deleted objects (%d); replaced ones are saved in %s", len(a.Objects), a.Aside)
 }
 
@@ -77,6 +80,9 @@ func (TakeObjectsBack) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
 func (a TakeObjectsBack) Text() i18n.Text {
+	if a.HasEdits() {
+		return i18n.New("action.take-undo-back", "Return %d {object|objects} to the state before the undo; objects modified since are kept", len(a.Objects))
+	}
 	return i18n.New("action.take-objects-back",
 		"Delete the recreated objects (%d) and restore the ones they replaced; objects modified since are kept", len(a.Objects))
 }

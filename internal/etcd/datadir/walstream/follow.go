@@ -59,7 +59,7 @@ type Follower struct {
 	readyBytes     int
 }
 
-// Follow returns a Follower for the WAL of a member of the given cluster, starting at index from.
+// Follow returns a Follower for the WAL of a member of the given cluster (0 for any), starting at index from.
 // The files may be spread over several directories; etcd's own WAL directory must come first.
 func Follow(clusterID cluster.ID, from uint64, dirs ...string) *Follower {
 	return &Follower{clusterID: clusterID, dirs: dirs, from: from, next: from}
@@ -221,7 +221,7 @@ func (f *Follower) addRecord(r wal.Frame) error {
 	switch r.Type {
 	case etcdwal.MetadataType:
 		var m etcdserverpb.Metadata
-		if proto.Unmarshal(r.Data, &m) != nil || cluster.ID(m.GetClusterID()) != f.clusterID {
+		if proto.Unmarshal(r.Data, &m) != nil || f.clusterID != 0 && cluster.ID(m.GetClusterID()) != f.clusterID {
 			return i18n.Errorf("%s does not belong to cluster %s", f.current.Path, f.clusterID)
 		}
 	case etcdwal.StateType:

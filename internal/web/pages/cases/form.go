@@ -5,6 +5,7 @@ import (
 	"regexp"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -29,6 +30,8 @@ func commandOf(form url.Values) ([]string, error) {
 		return []string{operation, form.Get("source")}, nil
 	case "undelete":
 		return undeleteCommand(form)
+	case "undo":
+		return undoCommand(form)
 	default:
 		return nil, invalidField("operation", operation)
 	}
@@ -57,6 +60,26 @@ func undeleteCommand(form url.Values) ([]string, error) {
 			return nil, invalidField(name, value)
 		}
 		args = append(args, "--"+name+"="+value)
+	}
+	return args, nil
+}
+
+func undoCommand(form url.Values) ([]string, error) {
+	args := []string{"undo"}
+	for _, id := range form["id"] {
+		if !changes.IsID(id) {
+			return nil, invalidField("id", id)
+		}
+		args = append(args, id)
+	}
+	if len(args) == 1 {
+		return nil, workflow.Usage(i18n.Errorf("no changes specified"))
+	}
+	if conflict := form.Get("conflict"); conflict == "skip" || conflict == "replace" {
+		args = append(args, "--conflict="+conflict)
+	}
+	if form.Get("restart") != "" {
+		args = append(args, "--restart")
 	}
 	return args, nil
 }

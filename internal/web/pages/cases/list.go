@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
@@ -55,7 +56,7 @@ func (s summary) Title() i18n.Text {
 		return i18n.Textf("Cleanup")
 	case p.Undoes != "":
 		return i18n.Textf("Rollback")
-	case p.TakesOver():
+	case p.TakesOver(), p.Task == plan.TaskUndo:
 		return p.Name()
 	case p.Rewinds():
 		return i18n.Textf("Restore to an earlier state")

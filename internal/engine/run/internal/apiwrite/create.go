@@ -197,6 +197,9 @@ func (m *creator) createOne(ctx context.Context, i recreate.Item, inOrder bool) 
 	if m.log.has(i.Ref) {
 		return nil
 	}
+	if i.Change.IsEdit() {
+		return m.editOne(ctx, i)
+	}
 	o, err := m.load(ctx, i, inOrder)
 	if err != nil {
 		return err
@@ -247,11 +250,8 @@ func (m *creator) load(ctx context.Context, i recreate.Item, inOrder bool) (stag
 	if i.Change == recreate.Kept {
 		return o, nil
 	}
-	content, err := m.contents.read(i.SHA256)
-	if content == nil {
-		return o, cmp.Or(err, i18n.Errorf("its content is missing from %s, where it was copied for this case", m.From))
-	}
-	if o.body, err = decode(content); err != nil {
+	var err error
+	if o.body, err = m.content(i); err != nil {
 		return o, err
 	}
 	for _, n := range recreate.Awaited(recreate.Object{Ref: i.Ref, Body: o.body}) {
@@ -265,6 +265,24 @@ func (m *creator) load(ctx context.Context, i recreate.Item, inOrder bool) (stag
 	o.managers = recreate.TakeManagers(o.body)
 	_, err = recreate.Link(o.body, i.Namespace, func(w recreate.Ref) (string, bool, error) { return m.api.UID(ctx, w) })
 	return o, err
+}
+
+func (m *creator) content(i recreate.Item) (map[string]any, error) {
+	content, err := m.contents.read(i.SHA256)
+	if content == nil {
+		return nil, cmp.Or(err, i18n.Errorf("its content is missing from %s, where it was copied for this case", m.From))
+	}
+	return decode(content)
+}
+
+// post creates an object. A Service gets a new address or port if another one has taken it since.
+func (m *creator) post(ctx context.Context, i recreate.Item, body map[string]any) (map[string]any, error) {
+	for {
+		after, _, err := m.api.Create(ctx, i.Collection(), body, client.WriteOptions{Manager: m.Manager})
+		if len(recreate.DropAllocated(body, err)) == 0 {
+			return after, err
+		}
+	}
 }
 
 // write creates an object, or saves the live one and changes it. It then records the write.
@@ -288,10 +306,7 @@ func (m *creator) write(ctx context.Context, o staged, live map[string]any, foun
 	case found:
 		after, _, err = m.api.Replace(ctx, i.Path(), recreate.ForReplace(i.Ref, body, live), options)
 	default:
-		after, _, err = m.api.Create(ctx, i.Collection(), body, options)
-		for len(recreate.DropAllocated(body, err)) > 0 { // another Service has taken an address or a port since
-			after, _, err = m.api.Create(ctx, i.Collection(), body, options)
-		}
+		after, err = m.post(ctx, i, body)
 	}
 	if err != nil {
 		return err

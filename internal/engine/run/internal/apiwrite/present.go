@@ -22,6 +22,9 @@ func AllPresent(ctx context.Context, c *client.Client, w recreate.Work) (bool, e
 		if isUnfinished && i.Custom() && !log.has(i.Ref) {
 			return false, nil // it may exist without its status
 		}
+		if i.Change == recreate.Removed && log.has(i.Ref) {
+			continue
+		}
 		isWritten := i.Change == recreate.Created || log.has(i.Ref)
 		if isWritten && listed[resourcePath(i)][strings.TrimPrefix(i.Namespace+"/"+i.Name, "/")] {
 			continue

@@ -84,6 +84,9 @@ func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 	if i.Change == recreate.Kept {
 		return nil
 	}
+	if i.Change == recreate.Removed || i.Change == recreate.Recreated {
+		return b.undoDeletion(ctx, i)
+	}
 	for range maxConflicts {
 		live, there, err := b.api.Live(ctx, i.Ref)
 		if err != nil || !there {

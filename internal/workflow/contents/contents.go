@@ -1,4 +1,5 @@
-package undelete
+// Package contents holds the objects that a plan writes, and copies them to its host.
+package contents
 
 import (
 	"bufio"
@@ -15,24 +16,24 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// Contents holds the objects of a preview until its plan is approved. They may be secret, so they are
+// File holds the objects of a preview until its plan is approved. They may be secret, so they are
 // kept in an unlinked file that disappears with the process.
-type Contents struct{ file *os.File }
+type File struct{ file *os.File }
 
-// NewContents returns an empty Contents in the directory scratch, or else in a temporary directory.
-func NewContents(scratch string) (Contents, error) {
+// New returns an empty File in the directory scratch, or else in a temporary directory.
+func New(scratch string) (File, error) {
 	f, err := os.CreateTemp(durable.LargeTempDir(scratch), "salvor-undelete-")
 	if err != nil {
-		return Contents{}, i18n.Errorf("create a temporary file: %w", err)
+		return File{}, i18n.Errorf("create a temporary file: %w", err)
 	}
-	return Contents{f}, os.Remove(f.Name())
+	return File{f}, os.Remove(f.Name())
 }
 
 // Close frees the file's space.
-func (c Contents) Close() error { return c.file.Close() }
+func (c File) Close() error { return c.file.Close() }
 
-// add stores an object and returns its digest, which is empty for nil. The zero Contents discards it.
-func (c Contents) add(body map[string]any) (string, error) {
+// Add stores an object and returns its digest, which is empty for nil. The zero File discards it.
+func (c File) Add(body map[string]any) (string, error) {
 	if body == nil || c.file == nil {
 		return "", nil
 	}
@@ -43,18 +44,31 @@ func (c Contents) add(body map[string]any) (string, error) {
 	return recreate.Digest(b), c.addLine(b)
 }
 
-func (c Contents) addLine(b []byte) error {
+func (c File) addLine(b []byte) error {
 	if _, err := c.file.Write(append(b, '\n')); err != nil {
 		return i18n.Errorf("write to a temporary file: %w", err)
 	}
 	return nil
 }
 
+// maxNamed is the number of objects that a plan names itself. A plan is copied several times in memory, and
+// is sent to its host as one message.
+const maxNamed = 20000
+
+// Items returns the items for a plan or, if they are too many, stores them and returns their list.
+func (c File) Items(all []recreate.Item) ([]recreate.Item, recreate.List, error) {
+	if len(all) <= maxNamed {
+		return all, recreate.List{}, nil
+	}
+	list, err := recreate.NewList(all, c.addLine)
+	return nil, list, err
+}
+
 // packSize is the approximate size of a staged file. It holds many objects, because each file is synced.
 const packSize = 2 << 20
 
 // Stage copies the objects to the host on which a case's plan runs.
-func (c Contents) Stage(ctx context.Context, h *rpc.Host, caseName string) error {
+func (c File) Stage(ctx context.Context, h *rpc.Host, caseName string) error {
 	_, err := c.file.Seek(0, io.SeekStart)
 	for in := bufio.NewReader(c.file); err == nil; {
 		var pack, line []byte

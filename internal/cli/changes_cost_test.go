@@ -1,0 +1,117 @@
+package cli
+
+import (
+	"cmp"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/errgroup"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/test/measure"
+)
+
+// BenchmarkChanges lists the changes in a database of SALVOR_BENCH_MB with SALVOR_BENCH_WRITES writes after its
+// backup, and then with ten times as many. The default is an hour at 100 writes a second.
+func BenchmarkChanges(b *testing.B) {
+	size := func(name, byDefault string) int {
+		n, err := strconv.Atoi(cmp.Or(os.Getenv(name), byDefault))
+		check(b, err)
+		return n
+	}
+	s := newShippingFixture(newVaultFixture(b))
+	codec, err := kube.NewCodec()
+	check(b, err)
+	inParallel(b, size("SALVOR_BENCH_MB", "2000")*10, func(i int) error {
+		data := make([]byte, 100_000)
+		rand.Read(data)
+		_, err := s.store(codec, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: fmt.Sprint("s", i)}, Data: map[string][]byte{"a": data}}, 0)
+		return err
+	})
+	const workloads = 50
+	revisions, rounds := make([]int64, workloads), 0
+	advance := func(more int) { // of ten writes, one is a Deployment's status; of 10,000, one is an edit
+		inParallel(b, workloads, func(i int) (err error) {
+			for round := rounds; round < rounds+more && err == nil; round++ {
+				revisions[i], err = s.writeRound(codec, i, round, revisions[i])
+			}
+			return err
+		})
+		rounds += more
+	}
+	advance(1)
+	s.run(0)
+	s.waitIdle()
+	self, err := os.Executable()
+	check(b, err)
+	unit := size("SALVOR_BENCH_WRITES", "360000") / workloads / 10
+	for _, more := range []int{unit, 9 * unit} {
+		advance(more)
+		s.waitCurrent()
+		var out strings.Builder
+		list := exec.Command(self, "cluster", "changes", "-n", "shop", "--since", "24h", "--config", s.path("salvor.yaml"))
+		list.Env, list.Stdout = append(os.Environ(), faultsEnv+"={}"), &out
+		cost, err := measure.Run(list)
+		check(b, err)
+		if !strings.Contains(out.String(), "Read the shipped log") || !strings.Contains(out.String(), "changed Deployment") {
+			b.Fatalf("want edits from the shipped log, got:\n%s", &out)
+		}
+		b.Logf("%d writes: %+v", (rounds-1)*workloads*10, cost)
+	}
+}
+
+func inParallel(t testing.TB, n int, do func(int) error) {
+	var all errgroup.Group
+	all.SetLimit(50)
+	for i := range n {
+		all.Go(func() error { return do(i) })
+	}
+	check(t, all.Wait())
+}
+
+// store writes an object as an API server does, and returns its revision.
+func (s *shippingFixture) store(codec *kube.Codec, o runtime.Object, replaces int64) (int64, error) {
+	key, keyErr := codec.Key(o)
+	value, err := codec.Encode(o)
+	if err := cmp.Or(keyErr, err); err != nil {
+		return 0, err
+	}
+	r, err := s.client.Txn(s.t.Context()).If(clientv3.Compare(clientv3.ModRevision(key), "=", replaces)).Then(clientv3.OpPut(key, string(value))).Commit()
+	if err != nil {
+		return 0, err
+	}
+	return r.Header.Revision, nil
+}
+
+// writeRound makes ten writes: to a Deployment, and to its pods and leases.
+func (s *shippingFixture) writeRound(codec *kube.Codec, workload, round int, revision int64) (int64, error) {
+	meta := metav1.ObjectMeta{Namespace: "shop", Name: fmt.Sprint("web", workload), Annotations: map[string]string{"padding": strings.Repeat("x", 2000)},
+		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "helm", Operation: "Update", Time: &metav1.Time{Time: time.Now()}}}}
+	spec := corev1.PodSpec{Containers: []corev1.Container{{Name: "web", Image: fmt.Sprint("web:", (round+20*workload+999)/1000)}}}
+	pod := &corev1.Pod{ObjectMeta: meta, Spec: spec}
+	pod.OwnerReferences = []metav1.OwnerReference{{Kind: "ReplicaSet", Name: meta.Name, UID: "1"}}
+	value, err := codec.Encode(pod)
+	for i := 0; i < 9 && err == nil; i++ {
+		if key := "/registry/pods/shop/" + meta.Name; i < 3 {
+			_, err = s.client.Put(s.t.Context(), key, string(value))
+		} else {
+			_, err = s.client.Put(s.t.Context(), "/registry/leases/kube-node-lease/"+meta.Name, string(value[:500]))
+		}
+	}
+	if err != nil {
+		return 0, err
+	}
+	return s.store(codec, &appsv1.Deployment{ObjectMeta: meta, Spec: appsv1.DeploymentSpec{Template: corev1.PodTemplateSpec{Spec: spec}},
+		Status: appsv1.DeploymentStatus{Replicas: int32(round % 100)}}, revision)
+}

@@ -1,0 +1,30 @@
+package cli
+
+import "testing"
+
+func TestIntegrationConsoleChanges(t *testing.T) {
+	t.Parallel()
+	s := newAPIFixture(t)
+	s.apply(shopManifest)
+	s.kubectl(`patch secret db -n shop -p {"stringData":{"password":"tangerine"}}`)
+	s.kubectl("set image -n shop deploy/web web=web:broken")
+	s.kubectl("scale -n shop deploy/web --replicas=3")
+	c := startConsole(t, faults{}, "--allow-actions", "--config", s.at("salvor.yaml"), "--cases", s.at("cases"))
+	c.visit("deleted")
+	p := deletedPages{c, s}
+	p.Click("#all-changes")
+	p.WaitFor("form#undo")
+	p.want("#changes", "kubectl-set", "web:1.4 → web:broken", "data.password: changed (secret)", "Read the WAL")
+	p.Capture("changes")
+	for _, change := range s.listChanges("-n shop").Changes[1:3] {
+		p.Click("#choose-" + change.ID)
+	}
+	p.Click("#undo button")
+	p.WaitFor("form#approve")
+	p.want("#main", "edit Deployment shop/web", "edit Secret shop/db")
+	p.Type("#approve [name=confirm]", "yes")
+	p.Click("#approve button")
+	p.WaitFor("#verdict.ok")
+	s.wantField(shopDeployment, shopImage, "web:1.4")
+	s.wantField(shopDeployment, "spec replicas", "3")
+}

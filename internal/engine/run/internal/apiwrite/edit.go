@@ -1,0 +1,164 @@
+package apiwrite
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+// editOne changes, recreates or deletes an existing object, which it saves first.
+func (m *creator) editOne(ctx context.Context, i recreate.Item) error {
+	content, err := m.content(i)
+	if err != nil {
+		return err
+	}
+	e := recreate.EditOf(content)
+	live, found, err := m.api.Live(ctx, i.Ref)
+	if err != nil {
+		return err
+	}
+	_, wasBegun, err := m.log.loadSaved(i)
+	isIntact := found && e.IsFor(live) && !recreate.Terminating(live)
+	switch {
+	case err != nil:
+		return err
+	case !isIntact && i.Change == recreate.Removed:
+		return m.log.add(Record{Item: i, Replaced: wasBegun})
+	case !isIntact && i.Change == recreate.Recreated && wasBegun:
+		return m.recreateOne(ctx, i, e.From, e.To)
+	case !isIntact:
+		return rejectf(http.StatusNotFound, "it has been deleted since the plan was made")
+	case i.Change == recreate.Removed:
+		return m.removeOne(ctx, i, live)
+	}
+	body, conflicts := e.On(live)
+	if len(conflicts) > 0 {
+		return rejectf(http.StatusBadRequest, "%s changed after the plan was made: run salvor undo again", strings.Join(conflicts, ", "))
+	}
+	if isDone := reflect.DeepEqual(body, live); !wasBegun || !isDone {
+		if err := m.log.save(i, live); err != nil {
+			return err
+		}
+	}
+	if i.Change == recreate.Recreated {
+		return m.recreateOne(ctx, i, live, body)
+	}
+	return m.update(ctx, staged{i, body, e.Managers()})
+}
+
+func (m *creator) update(ctx context.Context, o staged) error {
+	options := client.WriteOptions{Manager: m.Manager}
+	after, _, err := m.api.Replace(ctx, o.Path(), o.body, options)
+	for len(recreate.DropAllocated(o.body, err)) > 0 {
+		after, _, err = m.api.Replace(ctx, o.Path(), o.body, options)
+	}
+	if err == nil {
+		err = m.restoreManagers(ctx, o, after)
+	}
+	if err != nil {
+		return err
+	}
+	return m.record(o.Item, after)
+}
+
+func (m *creator) removeOne(ctx context.Context, i recreate.Item, live map[string]any) error {
+	if err := m.log.save(i, live); err != nil {
+		return err
+	}
+	uid, version := recreate.Identity(live)
+	if err := m.api.Delete(ctx, i.Path(), uid, version); err != nil {
+		return err
+	}
+	return m.log.add(Record{Item: i, Replaced: true})
+}
+
+func (m *creator) recreateOne(ctx context.Context, i recreate.Item, former, body map[string]any) error {
+	after, err := m.swap(ctx, i, former, body)
+	if err != nil {
+		return err
+	}
+	return m.record(i, after)
+}
+
+// deletionTimeout covers a pod's default grace period.
+const deletionTimeout = 2 * time.Minute
+
+// swap deletes an object if it still exists, and creates another of the same name. former may be nil.
+func (m *creator) swap(ctx context.Context, i recreate.Item, former, body map[string]any) (map[string]any, error) {
+	formerUID, _ := recreate.Identity(former)
+	for range wait.UpTo(ctx, deletionTimeout, 100*time.Millisecond) {
+		live, found, err := m.api.Live(ctx, i.Ref)
+		switch uid, version := recreate.Identity(live); {
+		case err != nil:
+		case !found:
+			return m.createAgain(ctx, i, body)
+		case recreate.Terminating(live):
+		case uid == formerUID:
+			err = m.api.Delete(ctx, i.Path(), uid, version)
+		case m.wrote(live):
+			return live, nil
+		default:
+			err = rejectf(http.StatusBadRequest, "another client has created it")
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return nil, cmp.Or(ctx.Err(), rejectf(http.StatusBadRequest, "an object with this name is still being deleted"))
+}
+
+func (m *creator) createAgain(ctx context.Context, i recreate.Item, body map[string]any) (map[string]any, error) {
+	o := staged{Item: i, body: recreate.AsNew(i.Ref, body)}
+	o.Change, o.managers = recreate.Created, recreate.TakeManagers(o.body)
+	if _, err := recreate.Link(o.body, i.Namespace, func(w recreate.Ref) (string, bool, error) { return m.api.UID(ctx, w) }); err != nil {
+		return nil, err
+	}
+	after, err := m.post(ctx, i, o.body)
+	if err != nil {
+		return nil, err
+	}
+	return after, m.complete(ctx, o, after)
+}
+
+// undoDeletion brings back an object that editOne has deleted, whether or not it has created it again.
+func (b *undoer) undoDeletion(ctx context.Context, i recreate.Item) error {
+	former, wasSaved, err := b.log.loadSaved(i)
+	if err != nil || !wasSaved {
+		return err
+	}
+	live, found, err := b.api.Live(ctx, i.Ref)
+	if err != nil {
+		return err
+	}
+	var why i18n.Text
+	if found && !recreate.Terminating(live) {
+		if len(recreate.Differences(i.Ref, live, former)) == 0 {
+			return nil
+		}
+		record, recorded := b.log.records[i.Ref]
+		if record.Replaced = true; recorded || !b.wrote(live) {
+			why, err = b.reasonToKeep(ctx, record, live)
+		}
+	} else if i.HoldsData() {
+		why = i18n.Textf("its data was deleted with it")
+	}
+	if err != nil || !why.IsZero() {
+		b.keep(i.Ref, live, why)
+		return err
+	}
+	if b.foundWork = true; b.dryRun {
+		return nil
+	}
+	if _, err = b.swap(ctx, i, live, former); err == nil {
+		b.result.Restored++
+	}
+	return err
+}

@@ -1,0 +1,251 @@
+// Package fielddiff finds the fields in which two JSON objects differ, and makes the same change to a
+// third. It needs no schema, so it treats custom resources like built-in ones. It hides no secrets.
+package fielddiff
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// Step selects a member of an object by Name or, if Key is set, the item of a list whose Key is Name.
+type Step struct{ Key, Name string }
+
+// Path leads to a field.
+type Path []Step
+
+// String returns the path for display, such as "spec.containers[web].image".
+func (p Path) String() string {
+	var b strings.Builder
+	for i, s := range p {
+		switch {
+		case s.Key != "":
+			b.WriteString("[" + s.Name + "]")
+		case i > 0:
+			b.WriteString("." + s.Name)
+		default:
+			b.WriteString(s.Name)
+		}
+	}
+	return b.String()
+}
+
+// Overlaps reports whether two paths lead to the same field, or one to a part of the other.
+func (p Path) Overlaps(other Path) bool {
+	n := min(len(p), len(other))
+	return slices.Equal(p[:n], other[:n])
+}
+
+// Get returns the field's value in v, or nil if there is none.
+func (p Path) Get(v any) any {
+	for _, s := range p {
+		v = s.get(v)
+	}
+	return v
+}
+
+func (s Step) get(v any) any {
+	if s.Key == "" {
+		object, _ := v.(map[string]any)
+		return object[s.Name]
+	}
+	list, _ := v.([]any)
+	if i := s.index(list); i >= 0 {
+		return list[i]
+	}
+	return nil
+}
+
+func (s Step) index(list []any) int {
+	return slices.IndexFunc(list, func(item any) bool { return nameOf(item, s.Key) == s.Name })
+}
+
+func nameOf(item any, key string) string {
+	object, _ := item.(map[string]any)
+	switch name := object[key].(type) {
+	case string, int64:
+		return fmt.Sprint(name)
+	}
+	return ""
+}
+
+// Field is a value that differs. From is nil if it is added, and To if it is removed.
+type Field struct {
+	Path     Path
+	From, To any
+	// kept is the number of steps of Path that lead to something in the second object.
+	kept int
+	// follows names the items that precede an added item of a list.
+	follows []string
+}
+
+// Diff returns the fields in which two objects differ. The items of a list are compared one by one if
+// they have names and keep their order. Any other list is a single value.
+func Diff(from, to map[string]any) []Field {
+	return diff(nil, Field{From: from, To: to})
+}
+
+func diff(found []Field, f Field) []Field {
+	if reflect.DeepEqual(f.From, f.To) {
+		return found
+	}
+	if f.To != nil {
+		f.kept = len(f.Path)
+	}
+	steps := f.parts()
+	if len(steps) == 0 {
+		return append(found, f)
+	}
+	var follows []string
+	for _, s := range steps {
+		part := Field{append(slices.Clip(f.Path), s), s.get(f.From), s.get(f.To), f.kept, slices.Clip(follows)}
+		if found = diff(found, part); s.Key != "" && part.To != nil {
+			follows = append(follows, s.Name)
+		}
+	}
+	return found
+}
+
+// parts returns the steps to the parts of a field, or none if it changes as a whole.
+func (f Field) parts() (steps []Step) {
+	if isItem := len(f.Path) > 0 && f.Path[len(f.Path)-1].Key != ""; isItem && (f.From == nil || f.To == nil) {
+		return nil
+	}
+	from, to, areObjects := both[map[string]any](f)
+	if !areObjects {
+		if from, to, areLists := both[[]any](f); areLists {
+			return items(from, to)
+		}
+		return nil
+	}
+	names := slices.AppendSeq(slices.Collect(maps.Keys(from)), maps.Keys(to))
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		steps = append(steps, Step{Name: name})
+	}
+	return steps
+}
+
+// both returns a field's values if each is a T or absent.
+func both[T any](f Field) (from, to T, ok bool) {
+	from, fromFits := f.From.(T)
+	to, toFits := f.To.(T)
+	return from, to, (fromFits || f.From == nil) && (toFits || f.To == nil)
+}
+
+// items returns a step for each item of two lists, if one of the usual merge keys identifies them.
+func items(from, to []any) (steps []Step) {
+	for _, key := range []string{"mountPath", "name", "containerPort", "port", "key", "ip"} {
+		a, b := names(from, key), names(to, key)
+		if len(a) != len(from) || len(b) != len(to) {
+			continue
+		}
+		if !slices.Equal(shared(a, b), shared(b, a)) {
+			return nil
+		}
+		for _, name := range a {
+			if !slices.Contains(b, name) {
+				steps = append(steps, Step{key, name})
+			}
+		}
+		for _, name := range b {
+			steps = append(steps, Step{key, name})
+		}
+		return steps
+	}
+	return nil
+}
+
+// names returns the distinct names of a list's items.
+func names(list []any, key string) (all []string) {
+	for _, item := range list {
+		if name := nameOf(item, key); name != "" && !slices.Contains(all, name) {
+			all = append(all, name)
+		}
+	}
+	return all
+}
+
+func shared(a, b []string) []string {
+	return slices.DeleteFunc(slices.Clone(a), func(name string) bool { return !slices.Contains(b, name) })
+}
+
+// IsDone reports whether the field has its second value in an object.
+func (f Field) IsDone(object map[string]any) bool { return reflect.DeepEqual(f.Path.Get(object), f.To) }
+
+// Fits reports whether the field still has its first value in an object.
+func (f Field) Fits(object map[string]any) bool { return reflect.DeepEqual(f.Path.Get(object), f.From) }
+
+// Set returns an object in which the field has its second value. It modifies neither argument, and the
+// result shares values with both. It returns false if the field belongs to a list item that is gone, or
+// lies below a value of another type.
+func (f Field) Set(object map[string]any) (map[string]any, bool) {
+	if f.IsDone(object) {
+		return object, true
+	}
+	changed, ok := f.set(object, 0)
+	if !ok {
+		return object, false
+	}
+	result, _ := changed.(map[string]any)
+	return result, true
+}
+
+func (f Field) set(v any, depth int) (any, bool) {
+	if depth == len(f.Path) {
+		return f.To, true
+	}
+	s := f.Path[depth]
+	part, ok := f.set(s.get(v), depth+1)
+	if s.Key != "" {
+		list, fits := f.setItem(v, depth, part)
+		if len(list) == 0 && depth > f.kept {
+			return nil, ok && fits
+		}
+		return list, ok && fits
+	}
+	former, isObject := v.(map[string]any)
+	object := map[string]any{}
+	maps.Copy(object, former)
+	if object[s.Name] = part; part == nil {
+		delete(object, s.Name)
+	}
+	if len(object) == 0 && depth > f.kept {
+		return nil, ok
+	}
+	return object, ok && (isObject || v == nil)
+}
+
+func (f Field) setItem(v any, depth int, item any) ([]any, bool) {
+	list, isList := v.([]any)
+	list, s := slices.Clone(list), f.Path[depth]
+	switch i := s.index(list); {
+	case i >= 0 && item == nil:
+		return slices.Delete(list, i, i+1), true
+	case i >= 0:
+		list[i] = item
+		return list, true
+	}
+	position := 0
+	for _, name := range f.follows {
+		position = max(position, Step{s.Key, name}.index(list)+1)
+	}
+	return slices.Insert(list, position, item), depth == len(f.Path)-1 && (isList || v == nil)
+}
+
+// Merge sets the fields that still have their first value in an object. It returns the result, and the
+// fields that have neither of their values.
+func Merge(object map[string]any, fields []Field) (_ map[string]any, conflicts []Field) {
+	for _, f := range fields {
+		ok := f.IsDone(object)
+		if f.Fits(object) {
+			object, ok = f.Set(object)
+		}
+		if !ok {
+			conflicts = append(conflicts, f)
+		}
+	}
+	return object, conflicts
+}

@@ -1,0 +1,208 @@
+package changes
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
+	"github.com/salvor-project/salvor/internal/kube"
+)
+
+// Reach is how far back a member's records go.
+type Reach struct {
+	// From and To are the times of the oldest and the newest write, or zero if no write has a time.
+	From time.Time `json:"from,omitzero"`
+	To   time.Time `json:"to,omitzero"`
+	// WAL is true if the WAL was read, and not only etcd's history. Live is true if the member responded.
+	WAL  bool `json:"wal,omitempty"`
+	Live bool `json:"live,omitempty"`
+	// Ranges counts the deletions of key ranges in the requested period.
+	Ranges int `json:"ranges,omitempty"`
+}
+
+// SendWrites encodes as JSON each Write since a time that may be a user's change. They come from the WAL of a
+// member on this host, or else from its history. The member may be stopped. The output contains secrets.
+func SendWrites(ctx context.Context, cfg cluster.Config, member string, since time.Time, out io.Writer) (Reach, error) {
+	m, ok := cfg.Member(member)
+	if !ok {
+		return Reach{}, i18n.Errorf("member %q is not in the configuration", member)
+	}
+	r := &memberReader{since: since.Add(-time.Minute), out: json.NewEncoder(out)} // its clock is a lower bound
+	applied, liveErr := r.connect(ctx, m, cfg.ForHost(m.Host).Client)
+	if r.reach.Live = liveErr == nil; r.reach.Live {
+		defer r.client.Close()
+	}
+	err := r.readWAL(ctx, m.WAL(), applied)
+	if r.reach.WAL = err == nil; err == nil || r.sent {
+		return r.reach, err
+	}
+	if liveErr != nil {
+		return r.reach, errors.Join(err, liveErr)
+	}
+	r.now, r.reach = time.Time{}, Reach{Live: true}
+	err = r.readHistory(ctx)
+	return r.reach, err
+}
+
+type memberReader struct {
+	since time.Time
+	out   *json.Encoder
+	sent  bool
+	reach Reach
+	// client is nil if the member does not respond. compacted is the oldest revision that it serves.
+	client    *etcd.Client
+	compacted int64
+	// now is the newest time that was seen in a value, and revision the newest in a condition.
+	now      time.Time
+	revision int64
+}
+
+const connectTimeout = 10 * time.Second
+
+var errFound = i18n.Errorf("iteration stopped")
+
+func (r *memberReader) connect(ctx context.Context, m cluster.Member, credentials cluster.TLS) (walstream.Applied, error) {
+	first, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	live := etcd.Live(first, m, credentials)
+	if !live.OK {
+		return walstream.Applied{}, i18n.Errorf("%s", live.Explain())
+	}
+	c, err := etcd.DialMember(ctx, m, credentials)
+	if err != nil {
+		return walstream.Applied{}, err
+	}
+	revisions, err := c.History(ctx, 1, func(etcd.Change) error { return errFound })
+	if err != nil && !errors.Is(err, errFound) {
+		c.Close()
+		return walstream.Applied{}, err
+	}
+	r.client, r.compacted = c, revisions.From
+	return walstream.Applied{Index: live.Value.AppliedIndex, Term: live.Value.Term}, nil
+}
+
+func (r *memberReader) readWAL(ctx context.Context, dir string, applied walstream.Applied) error {
+	log := walstream.Follow(0, 0, dir)
+	defer log.Close()
+	var tracker *Tracker
+	for next := uint64(0); ctx.Err() == nil; {
+		entries, err := log.Read(applied, 1<<20)
+		if err != nil || len(entries) == 0 {
+			return err
+		}
+		if entries[0].Index != next || tracker == nil { // the member has skipped entries, and received a snapshot
+			tracker, r.reach.From = NewTracker(func(w walstream.Write) (Prior, error) { return r.prior(ctx, w) }), time.Time{}
+		}
+		next = entries[len(entries)-1].Index + 1
+		for _, e := range entries {
+			if err := r.addRequests(tracker, e.Writes()); err != nil {
+				return err
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+func (r *memberReader) addRequests(tracker *Tracker, requests []walstream.Write) error {
+	for _, request := range requests {
+		r.advance(string(request.Key), request.Value)
+		r.revision = max(r.revision, request.Guard)
+		ranges := len(tracker.Ranges)
+		w, tookEffect, err := tracker.Add(request, r.now)
+		if len(tracker.Ranges) > ranges && !r.now.Before(r.since) {
+			r.reach.Ranges++
+		}
+		if tookEffect {
+			err = r.send(w)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// prior asks etcd for the oldest version of a key, which is of use if the write is the first one after it.
+func (r *memberReader) prior(ctx context.Context, w walstream.Write) (Prior, error) {
+	if r.client == nil {
+		return Prior{}, nil
+	}
+	oldest, found, err := r.client.At(ctx, string(w.Key), max(r.compacted, w.Guard))
+	switch {
+	case errors.Is(err, etcd.ErrCompacted):
+		return Prior{}, nil
+	case err != nil || !found:
+		return Prior{}, err
+	case w.Guard == 0:
+		return Prior{Rejects: oldest.Created <= r.revision}, nil
+	case w.Guard == oldest.Modified:
+		return Prior{Value: oldest.Value}, nil
+	}
+	return Prior{}, nil
+}
+
+func (r *memberReader) readHistory(ctx context.Context) error {
+	_, err := r.client.History(ctx, 1, func(c etcd.Change) error {
+		r.advance(c.Key, c.Value)
+		if !isTracked(c.Key) || isDerived(c.Key, c.Value) {
+			return nil
+		}
+		w := Write{Key: c.Key, After: c.Value, At: r.now}
+		if c.Deleted || c.Created != c.Modified {
+			before, found, err := r.client.At(ctx, c.Key, c.Revision-1)
+			if !found {
+				return ignoreCompacted(err)
+			}
+			w.Before, w.Replaces = before.Value, before.Modified
+		}
+		return r.send(w)
+	})
+	return err
+}
+
+func ignoreCompacted(err error) error {
+	if errors.Is(err, etcd.ErrCompacted) {
+		return nil
+	}
+	return err
+}
+
+// advance sets the clock by a value, because etcd stores no times. The control plane renews its leases every
+// few seconds.
+func (r *memberReader) advance(key string, value []byte) {
+	var at time.Time
+	if strings.HasPrefix(key, kube.Root+"leases/kube-system/") {
+		lease, _ := kube.ReadLease(value) // an unreadable value has no time
+		at = lease.Renewed
+	} else if isTracked(key) && !isDerived(key, value) {
+		o, _ := kube.Decode(key, value)
+		at = o.Written
+	}
+	if at.After(r.now) && time.Until(at) < time.Minute {
+		r.now, r.reach.To = at.UTC(), at.UTC()
+	}
+	if r.reach.From.IsZero() {
+		r.reach.From = r.now
+	}
+}
+
+// send passes on a write, unless it is too old or certainly no change. Only the receiver has the encryption keys.
+func (r *memberReader) send(w Write) error {
+	if r.now.Before(r.since) {
+		return nil
+	}
+	if !kube.IsEncrypted(w.Before) && !kube.IsEncrypted(w.After) {
+		if _, isChange := interpret(w, nil, false); !isChange {
+			return nil
+		}
+	}
+	r.sent = true
+	return r.out.Encode(w)
+}

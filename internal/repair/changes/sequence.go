@@ -1,0 +1,179 @@
+package changes
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/repair/deletions"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+// Merge combines two sources that overlap. Each has its changes in the order of the writes, and so has the result.
+// A change that both have comes from a, unless b knows its content or is the only trusted one.
+func Merge(a, b []Change) (all []Change) {
+	inA, inB := byID(a), byID(b)
+	for len(a) > 0 && len(b) > 0 {
+		_, aIsShared := inB[a[0].ID]
+		_, bIsShared := inA[b[0].ID]
+		switch {
+		case aIsShared && bIsShared:
+			c, other := a[0], inB[a[0].ID]
+			if !c.Unknown.IsZero() || c.UntrustedSigner != "" && other.Unknown.IsZero() {
+				c = other
+			}
+			all, a, b = append(all, c), a[1:], b[1:]
+		case bIsShared, !aIsShared && !a[0].At.After(b[0].At):
+			all, a = append(all, a[0]), a[1:]
+		default:
+			all, b = append(all, b[0]), b[1:]
+		}
+	}
+	return slices.Concat(all, a, b)
+}
+
+func byID(all []Change) map[string]Change {
+	index := make(map[string]Change, len(all))
+	for _, c := range all {
+		index[c.ID] = c
+	}
+	return index
+}
+
+// Distinguish gives another ID to a change whose ID a later one has too. That happens after a rewind, when a write
+// replaces the same revision as one that was taken away. all is oldest first.
+func Distinguish(all []Change) {
+	taken := map[string]bool{}
+	for i := range slices.Backward(all) {
+		for taken[all[i].ID] {
+			all[i].ID = idOf(Write{Key: all[i].ID}, "")
+		}
+		taken[all[i].ID] = true
+	}
+}
+
+// SortByTime orders the changes between two sources. An object's deletion stays before its creation.
+func SortByTime(all []Change) {
+	for i := 1; i < len(all); i++ {
+		if all[i-1].Action == Deleted && all[i-1].Object == all[i].Object {
+			all[i-1].At = all[i].At
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Change) int { return a.At.Compare(b.At) })
+}
+
+// groupGap is the longest pause within one command.
+const groupGap = 5 * time.Second
+
+// groupPrefix starts the ID of a group. The rest is the ID of its first change.
+const groupPrefix = "g"
+
+// Arrange fits the approximate times between the exact ones, and sets the groups. all is oldest first.
+func Arrange(all []Change) {
+	var bound time.Time
+	for i, c := range slices.Backward(all) {
+		if c.exact {
+			bound = c.At
+		} else if !bound.IsZero() && c.At.After(bound) {
+			all[i].At = bound
+		}
+	}
+	for i := 1; i < len(all); i++ {
+		if !all[i].exact && all[i].At.Before(all[i-1].At) {
+			all[i].At = all[i-1].At
+		}
+	}
+	group(all)
+}
+
+func group(all []Change) {
+	first, members := 0, map[recreate.Need]bool{}
+	deletedNamespaces := map[string]int{}
+	join := func(i, first int) {
+		all[first].Group = cmp.Or(all[first].Group, groupPrefix+all[first].ID)
+		all[i].Group = all[first].Group
+	}
+	for i, c := range all {
+		if at, isEmptied := deletedNamespaces[c.Object.Namespace]; isEmptied && c.Action == Deleted {
+			join(i, at)
+			continue
+		}
+		if c.Object.Group == "" && c.Object.Kind == "Namespace" {
+			if delete(deletedNamespaces, c.Object.Name); c.Action == Deleted {
+				deletedNamespaces[c.Object.Name] = i
+			}
+		}
+		if i > 0 && c.continues(all[first], all[i-1]) && !members[c.Object.ID()] {
+			join(i, first)
+		} else {
+			first, members = i, map[recreate.Need]bool{}
+		}
+		members[c.Object.ID()] = true
+	}
+}
+
+// continues reports whether c can be from the command that made first and previous. Helm deletes objects at the
+// end of an upgrade, and those deletions have no writer.
+func (c Change) continues(first, previous Change) bool {
+	sameCommand := c.batch == first.batch || c.Action == Deleted && c.helmBatch() == first.batch
+	return first.batch != "" && sameCommand && c.At.Sub(previous.At) <= groupGap
+}
+
+func (c Change) helmBatch() string {
+	before, _, _ := c.versions()
+	return writer{manager: "helm"}.batch(recreate.Object{Ref: c.Object, Body: before})
+}
+
+// IsID reports whether a text has the form of the ID of a change or a group.
+func IsID(text string) bool {
+	id := strings.TrimPrefix(text, groupPrefix)
+	return len(id) == idLength && strings.Trim(id, "0123456789abcdef") == ""
+}
+
+// Find returns the changes that an ID names. all is newest first. A group begins at the change in its ID, so
+// that it means the same for any start of the list.
+func Find(all []Change, id string) (found []Change) {
+	own, isGroup := strings.CutPrefix(id, groupPrefix)
+	first := slices.IndexFunc(all, func(c Change) bool { return c.ID == own })
+	for i, c := range all[:first+1] {
+		if i == first || isGroup && c.Group != "" && c.Group == all[first].Group {
+			found = append(found, c)
+		}
+	}
+	return found
+}
+
+// SetUsers names the user of each change for which the audit logs leave no doubt.
+func SetUsers(all []Change, requests []deletions.Request) {
+	type target struct{ group, resource, namespace, name string }
+	byTarget := map[target][]deletions.Request{}
+	for _, q := range requests {
+		if q.Resource == "namespaces" {
+			q.Namespace = ""
+		}
+		t := target{q.Group, q.Resource, q.Namespace, q.Name}
+		byTarget[t] = append(byTarget[t], q)
+	}
+	for i, c := range all {
+		o, users := c.Object, map[string]bool{}
+		for _, q := range slices.Concat(byTarget[target{o.Group, o.Resource, o.Namespace, o.Name}], byTarget[target{o.Group, o.Resource, o.Namespace, ""}]) {
+			if c.mayBe(q) {
+				users[q.User], all[i].User = true, q.User
+			}
+		}
+		if len(users) > 1 {
+			all[i].User = ""
+		}
+	}
+}
+
+func (c Change) mayBe(q deletions.Request) bool {
+	if (c.Action == Deleted) == q.Writes {
+		return false
+	}
+	if c.exact { // in whole seconds, and a moment after the request was received
+		return q.At.After(c.At.Add(-time.Second)) && q.At.Before(c.At.Add(time.Second))
+	}
+	return q.At.Sub(c.At).Abs() < maxDelay
+}

@@ -1,0 +1,125 @@
+// Package changes turns etcd's writes into the changes that people and their tools made to Kubernetes
+// objects, and works out what undoes them. It changes nothing itself.
+package changes
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
+	"github.com/salvor-project/salvor/internal/kube"
+)
+
+// Write is a write that took effect, with the value that it replaced. The values may be encrypted.
+type Write struct {
+	Key string `json:"key"`
+	// Before is empty for a creation, and if it is unknown. After is empty for a deletion.
+	Before []byte `json:"before,omitempty"`
+	After  []byte `json:"after,omitempty"`
+	// Replaces is the mod revision of Before. It is 0 for a creation, and -1 if it is unknown.
+	Replaces int64 `json:"replaces"`
+	// At is its approximate time.
+	At time.Time `json:"at"`
+}
+
+// Prior is what a source knows of a key before the first write to it in a log.
+type Prior struct {
+	// Value is empty if it is unknown, or if the key did not exist.
+	Value []byte
+	// Rejects is true if the write's condition cannot have held.
+	Rejects bool
+}
+
+// Tracker follows a raft log, which has requests instead of results. It keeps the last value of each object
+// that users may change.
+type Tracker struct {
+	// Ranges are the deletions of key ranges, which bypass the API server.
+	Ranges []walstream.Write
+
+	prior func(walstream.Write) (Prior, error)
+	keys  map[string]tracked
+}
+
+type tracked struct {
+	value []byte
+	// guard is the highest revision that a write has replaced.
+	guard           int64
+	exists, derived bool
+}
+
+// NewTracker returns a Tracker that calls prior for the first write to each key.
+func NewTracker(prior func(walstream.Write) (Prior, error)) *Tracker {
+	return &Tracker{prior: prior, keys: map[string]tracked{}}
+}
+
+// Add takes the log's next request. It returns false if the request failed, or cannot be a user's change.
+func (t *Tracker) Add(w walstream.Write, at time.Time) (Write, bool, error) {
+	if len(w.End) > 0 {
+		t.deleteRange(w)
+		return Write{}, false, nil
+	}
+	key := string(w.Key)
+	if !isTracked(key) {
+		return Write{}, false, nil
+	}
+	last, seen := t.keys[key]
+	if isDerived(key, w.Value) || last.derived && w.Delete {
+		t.keys[key] = tracked{guard: max(last.guard, w.Guard), exists: !w.Delete, derived: true}
+		return Write{}, false, nil
+	}
+	switch {
+	case seen && !last.admits(w):
+		return Write{}, false, nil
+	case !seen && !slices.ContainsFunc(t.Ranges, func(r walstream.Write) bool { return r.Covers(key) }):
+		p, err := t.prior(w)
+		if err != nil || p.Rejects {
+			return Write{}, false, err
+		}
+		last.value = p.Value
+	}
+	next := tracked{guard: max(last.guard, w.Guard), exists: !w.Delete}
+	if !w.Delete {
+		next.value = bytes.Clone(w.Value)
+	}
+	t.keys[key] = next
+	return Write{Key: key, Before: last.value, After: next.value, Replaces: w.Guard, At: at}, true, nil
+}
+
+// admits reports whether a write's condition held. A stale one names a revision that was replaced before.
+func (k tracked) admits(w walstream.Write) bool {
+	switch {
+	case w.Guard == 0:
+		return !k.exists
+	case w.Guard > 0:
+		return k.exists && w.Guard > k.guard
+	}
+	return k.exists || !w.Delete
+}
+
+func (t *Tracker) deleteRange(w walstream.Write) {
+	if !bytes.HasPrefix(w.Key, []byte(kube.Root)) && !w.Covers(kube.Root) {
+		return
+	}
+	t.Ranges = append(t.Ranges, w)
+	for key, k := range t.keys {
+		if w.Covers(key) {
+			t.keys[key] = tracked{guard: k.guard}
+		}
+	}
+}
+
+func isTracked(key string) bool {
+	_, isObject := kube.Split(key)
+	return isObject && !kube.IsRoutine(key)
+}
+
+// isDerived recognizes the objects that controllers write most often, without decoding them in full.
+func isDerived(key string, value []byte) bool {
+	switch place, _ := kube.Split(key); place.Resource {
+	case "pods", "replicasets", "controllerrevisions", "endpointslices":
+		o, err := kube.DecodeBrief(key, value, false)
+		return err == nil && len(o.Owners) > 0
+	}
+	return false
+}

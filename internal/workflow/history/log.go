@@ -1,0 +1,171 @@
+package history
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/repair/changes"
+)
+
+// shippedLog is a cluster's log with its vault.
+type shippedLog struct {
+	*pitr.Log
+	vault *backup.Vault
+}
+
+// openLog returns nil if there is no shipped log.
+func (r *reading) openLog(ctx context.Context, cfg cluster.Config) (_ *shippedLog, closeVault func()) {
+	if cfg.Vault == nil {
+		return nil, func() {}
+	}
+	v, err := backup.OpenVault(cfg, backup.Options{})
+	if err != nil {
+		r.note("cannot read the shipped log: %s", err)
+		return nil, func() {}
+	}
+	closeVault = func() { _ = v.Close() } // it was only read
+	log, err := pitr.Open(ctx, v, cfg.Cluster)
+	if err != nil {
+		if !errors.Is(err, pitr.ErrOutOfRange) {
+			r.note("cannot read the shipped log: %s", err)
+		}
+		return nil, closeVault
+	}
+	for _, name := range log.Down {
+		r.note("target %s does not respond: it may have more of the shipped log", name)
+	}
+	return &shippedLog{log, v}, closeVault
+}
+
+func (r *reading) readLog(ctx context.Context, log *shippedLog, q Query, hostKeys func() kube.Encryption) {
+	all := log.Stretches(q.Since)
+	for i, s := range all {
+		if i > 0 && s.Timeline != all[i-1].Timeline {
+			r.note("the cluster was recovered at about %s, which may have taken away earlier changes", s.From.Local().Format(time.DateTime))
+		}
+		b := &base{vault: log.vault, backup: s.Base, scratch: q.Scratch}
+		first := len(r.changes)
+		end, err := r.readStretch(ctx, s, b, q.Since, hostKeys)
+		r.distrust(first, s.Base.UntrustedSigner())
+		if b.close(); err != nil {
+			r.note("cannot read the shipped log: %s", err)
+		} else {
+			end = s.To
+		}
+		if !end.IsZero() {
+			r.sources = append(r.sources, Source{Kind: ShippedLog, From: s.From.UTC(), To: end.UTC()})
+		}
+	}
+	changes.Distinguish(r.changes)
+}
+
+// readStretch adds the changes in a part of the log. It returns the time of the last write that it has read.
+func (r *reading) readStretch(ctx context.Context, s pitr.Stretch, b *base, since time.Time, hostKeys func() kube.Encryption) (end time.Time, _ error) {
+	backupKeys := sync.OnceValue(func() kube.Encryption {
+		files, _ := b.vault.Bundle(ctx, b.backup) // without keys, the change says that it is unreadable
+		return files.Encryption()
+	})
+	decrypt := func(key string, value []byte) ([]byte, error) {
+		if plain, err := backupKeys().Decrypt(key, value); err == nil {
+			return plain, nil
+		}
+		return hostKeys().Merge(backupKeys()).Decrypt(key, value)
+	}
+	tracker := changes.NewTracker(func(w walstream.Write) (changes.Prior, error) { return b.prior(ctx, w) })
+	err := s.Each(ctx, func(c pitr.Change) error {
+		ranges := len(tracker.Ranges)
+		w, tookEffect, err := tracker.Add(c.Write, c.At.UTC())
+		if err != nil || c.At.Before(since) {
+			return err
+		}
+		if end = c.At; len(tracker.Ranges) > ranges {
+			r.noteRanges()
+		}
+		if tookEffect {
+			r.add(changes.Interpret(w, decrypt))
+		}
+		return nil
+	})
+	return end, err
+}
+
+func (r *reading) add(c changes.Change, isChange bool) {
+	if isChange {
+		r.changes = append(r.changes, c)
+	}
+}
+
+// distrust marks the changes from an index on, if their source has an untrusted signer.
+func (r *reading) distrust(first int, signer string) {
+	if signer == "" || first == len(r.changes) {
+		return
+	}
+	for i := first; i < len(r.changes); i++ {
+		r.changes[i].UntrustedSigner = signer
+	}
+	r.notes = append(r.notes, plan.UntrustedWarning(signer))
+}
+
+// base has the values that a stretch of the log replaces. It is downloaded when the first one is needed.
+type base struct {
+	vault   *backup.Vault
+	backup  backup.Candidate
+	scratch string
+	db      *datadir.Lookup
+}
+
+func (b *base) open(ctx context.Context) (err error) {
+	dir, remove, err := durable.MakeTempDir(durable.LargeTempDir(b.scratch), "salvor-changes-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, remove()) }() // the open file stays readable
+	fetched, err := b.vault.Fetch(ctx, b.backup, filepath.Join(dir, "snapshot.db"))
+	if err == nil {
+		b.db, err = datadir.OpenLookup(ctx, fetched.Path, 0)
+	}
+	return err
+}
+
+func (b *base) close() {
+	if b.db != nil {
+		b.db.Close()
+	}
+}
+
+var errStop = i18n.Errorf("iteration stopped")
+
+func (b *base) prior(ctx context.Context, w walstream.Write) (p changes.Prior, _ error) {
+	if b.db == nil {
+		if err := b.open(ctx); err != nil {
+			return p, err
+		}
+	}
+	var revision int64
+	err := b.db.Each(ctx, string(w.Key), "", func(kv *mvccpb.KeyValue) error {
+		if bytes.Equal(kv.Key, w.Key) {
+			p.Value, revision = bytes.Clone(kv.Value), kv.ModRevision
+		}
+		return errStop
+	})
+	if errors.Is(err, errStop) {
+		err = nil
+	}
+	p.Rejects = w.Guard >= 0 && w.Guard != revision || w.Delete && revision == 0
+	return p, err
+}

@@ -1,0 +1,97 @@
+package undo
+
+import (
+	"context"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/kube/fielddiff"
+	"github.com/salvor-project/salvor/internal/repair/changes"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+// findStale finds the workloads that would keep the values from before the undo, and restarts them if that is wanted.
+func (p *planner) findStale(ctx context.Context) error {
+	reverted := map[string][]recreate.Ref{} // by namespace
+	for _, t := range p.targets {
+		hasNewData := slices.ContainsFunc(t.fields, func(f changes.Field) bool { return !strings.HasPrefix(f.Path, "metadata.") })
+		if t.Group == "" && (t.Kind == "ConfigMap" || t.Kind == "Secret") && hasNewData {
+			reverted[t.Namespace] = append(reverted[t.Namespace], t.Ref)
+		}
+	}
+	for _, namespace := range slices.Sorted(maps.Keys(reverted)) {
+		for _, kind := range []string{"DaemonSet", "Deployment", "StatefulSet"} {
+			r := recreate.Ref{Group: "apps", Version: "v1", Resource: strings.ToLower(kind) + "s", Kind: kind, Namespace: namespace}
+			list, err := p.api.Get(ctx, p.cfg, r.Collection())
+			for _, item := range edit.List(list, "items") {
+				r.Name = edit.Text(item, "metadata", "name")
+				isStale := func(source recreate.Ref) bool {
+					return readsAtStart(recreate.Object{Ref: r, Body: edit.Map(item)}, source)
+				}
+				if err == nil && slices.ContainsFunc(reverted[namespace], isStale) {
+					err = p.addStale(ctx, r)
+				}
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (p *planner) addStale(ctx context.Context, r recreate.Ref) error {
+	i := slices.IndexFunc(p.targets, func(t target) bool { return t.ID() == r.ID() })
+	if i >= 0 && !reflect.DeepEqual(edit.Get(p.targets[i].live, "spec", "template"), edit.Get(p.targets[i].wanted, "spec", "template")) {
+		return nil // the undo replaces its pods anyway
+	}
+	if p.Stale = append(p.Stale, r); !p.Restart {
+		return nil
+	}
+	if i < 0 {
+		live, err := p.api.Object(ctx, p.cfg, r)
+		if live == nil {
+			return err
+		}
+		i, p.targets = len(p.targets), append(p.targets, target{Ref: r, live: live, wanted: live})
+	}
+	t := &p.targets[i]
+	restart := fielddiff.Field{To: time.Now().Format(time.RFC3339), // as kubectl rollout restart does
+		Path: fielddiff.Path{{Name: "spec"}, {Name: "template"}, {Name: "metadata"}, {Name: "annotations"}, {Name: "kubectl.kubernetes.io/restartedAt"}}}
+	t.wanted, _ = restart.Set(t.wanted)
+	t.fields = changes.Differences(r, t.live, t.wanted)
+	return nil
+}
+
+// readsAtStart reports whether a workload's pods get a ConfigMap or Secret only when they start: in their
+// environment, through a subPath, or in an init container. The kubelet updates all other files.
+func readsAtStart(workload recreate.Object, source recreate.Ref) bool {
+	spec := workload.PodSpec()
+	field := map[string]string{"ConfigMap": "configMap", "Secret": "secret"}[source.Kind]
+	names := func(v any, path ...string) bool {
+		return edit.Text(edit.Get(v, path...), "name") == source.Name || edit.Text(edit.Get(v, path...), "secretName") == source.Name
+	}
+	isMounted := func(mount any) bool {
+		volume := edit.Get(spec, "volumes", "name="+edit.Text(mount, "name"))
+		return names(volume, field) || slices.ContainsFunc(edit.List(volume, "projected", "sources"), func(s any) bool { return names(s, field) })
+	}
+	isKubeProxy := workload.Namespace == "kube-system" && workload.Name == "kube-proxy" // it never reads its kubeconfig again
+	for _, kind := range []string{"initContainers", "containers"} {
+		isFixed := func(mount any) bool {
+			isCopy := edit.Get(mount, "subPath") != nil || edit.Get(mount, "subPathExpr") != nil
+			return isMounted(mount) && (isCopy || kind == "initContainers" || isKubeProxy)
+		}
+		for _, c := range edit.List(spec, kind) {
+			if slices.ContainsFunc(edit.List(c, "envFrom"), func(e any) bool { return names(e, field+"Ref") }) ||
+				slices.ContainsFunc(edit.List(c, "env"), func(e any) bool { return names(e, "valueFrom", field+"KeyRef") }) ||
+				slices.ContainsFunc(edit.List(c, "volumeMounts"), isFixed) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,123 @@
+package undo
+
+import (
+	"context"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/redact"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+// batchBytes is the size of the objects in one dry run request, which is a single message.
+const batchBytes = 512 << 10
+
+// try sorts the targets into those that the API server accepts and those that it does not.
+func (p *planner) try(ctx context.Context) error {
+	byID := map[recreate.Need]target{}
+	q := recreate.Question{Conflict: recreate.Skip, Mode: recreate.Undelete, Manager: plan.FieldManager(p.Case)}
+	var all []recreate.Object
+	for _, t := range p.ordered() {
+		byID[t.ID()] = t
+		if why := recreate.SkipReason(recreate.Object{Ref: t.Ref, Body: t.wanted}, false); why != "" && t.live == nil {
+			p.skip(t.Ref, recreate.Tried{Why: why}.ExplainWhy())
+			continue
+		}
+		if all = append(all, t.object(p.AllowDelete)); t.live == nil {
+			q.Coming = append(q.Coming, t.Ref)
+		}
+	}
+	for len(all) > 0 {
+		q.Objects = nil
+		for size := 0; len(all) > 0 && size < batchBytes; all = all[1:] {
+			b, _ := recreate.Encode(all[0].Body) // it came from JSON
+			q.Objects, size = append(q.Objects, all[0]), size+len(b)
+		}
+		a, err := p.api.Try(ctx, p.cfg, q)
+		if err != nil {
+			return i18n.Errorf("query the API server on %s: %w", p.api.Name, err)
+		}
+		q.Gone, q.Blocked = a.Gone, a.Blocked
+		for _, tried := range a.Tried {
+			p.add(tried, byID[tried.ID()])
+		}
+	}
+	return nil
+}
+
+// ordered returns the targets in the order of the writes. What can reject the other writes goes first, unless
+// it is created. The other deletions come last, when nothing refers to their objects any more.
+func (p *planner) ordered() []target {
+	byID := map[recreate.Need]target{}
+	var selected []recreate.Selected
+	for _, t := range p.targets {
+		byID[t.ID()], selected = t, append(selected, recreate.Select(recreate.Object{Ref: t.Ref, Body: t.wanted}))
+	}
+	var first, writes, last []target
+	for _, r := range recreate.Order(selected) {
+		switch t := byID[r.ID()]; {
+		case t.live != nil && (t.IsAdmission() || t.IsQuota()):
+			first = append(first, t)
+		case t.wanted == nil:
+			last = append(last, t)
+		default:
+			writes = append(writes, t)
+		}
+	}
+	slices.Reverse(last)
+	return slices.Concat(first, writes, last)
+}
+
+func (t target) object(mayRecreate bool) recreate.Object {
+	o := recreate.Object{Ref: t.Ref, Intent: recreate.Edited, Body: recreate.Edit{From: t.live, To: t.wanted}.Content()}
+	switch {
+	case t.live == nil:
+		o.Intent, o.Body = "", recreate.AsNew(t.Ref, t.wanted)
+	case t.wanted == nil:
+		o.Intent = recreate.Removed
+	case mayRecreate:
+		o.Intent = recreate.Recreated
+	}
+	return o
+}
+
+// add records the result of a dry run. t is the zero value for an object that a target refers to.
+func (p *planner) add(tried recreate.Tried, t target) {
+	if tried.Why == recreate.WhyRefused && tried.DetailText.IsZero() {
+		tried.DetailText = safeMessage(tried.Ref, tried.Detail)
+		tried.Detail = tried.DetailText.String()
+	}
+	o := Outcome{Object: tried.Ref, Change: tried.Change, Fields: t.fields, Notes: tried.Notes, content: tried.Body}
+	if tried.Kind == "Secret" {
+		o.Notes = nil // a warning may quote its values
+	}
+	body := t.live
+	if body == nil {
+		body = t.wanted
+	}
+	note, isManaged := recreate.ReturnNote(recreate.Object{Ref: t.Ref, Body: body})
+	if isManaged && !slices.ContainsFunc(o.Notes, func(other i18n.Text) bool { return other.Key == note.Key }) {
+		o.Notes = append(o.Notes, note)
+	}
+	if !tried.Advice.IsZero() {
+		o.Notes = append(o.Notes, tried.Advice)
+	}
+	switch {
+	case o.Change != "":
+		p.Objects = append(p.Objects, o)
+	case tried.Why == recreate.WhySame:
+		p.Unchanged = append(p.Unchanged, o.Object)
+	case !slices.ContainsFunc(p.Skipped, func(other Outcome) bool { return other.Object == o.Object }):
+		o.Why = tried.ExplainWhy()
+		p.Skipped = append(p.Skipped, o)
+	}
+}
+
+// safeMessage hides what the API server says about a Secret, because a webhook can quote its values in any encoding.
+func safeMessage(r recreate.Ref, message string) i18n.Text {
+	if r.Kind == "Secret" {
+		return i18n.Textf("(hidden, because it may quote the Secret)")
+	}
+	return i18n.Verbatim(string(redact.Secrets([]byte(message))))
+}

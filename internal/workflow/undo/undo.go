@@ -1,0 +1,206 @@
+// Package undo plans the undo of changes to Kubernetes objects. The plan writes them as an undelete does. The
+// package changes nothing itself.
+package undo
+
+import (
+	"context"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/changes"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/workflow/contents"
+)
+
+// Request says what to undo.
+type Request struct {
+	// History has the chosen changes and all later ones of their objects, newest first.
+	History []changes.Change
+	// Chosen has the IDs of the changes to undo. The value is true if a creation may be undone by a deletion.
+	Chosen map[string]bool
+	// Overwrite decides the conflicts with later edits in favor of the undo. Otherwise those edits stay.
+	Overwrite bool
+	// AllowDelete allows deleting any created object, and recreating one to change an immutable field.
+	AllowDelete bool
+	// Restart also restarts the workloads in Preview.Stale.
+	Restart bool
+	// Case is the name of the case that would make the writes.
+	Case string
+}
+
+// Preview is what an undo would do, according to a server-side dry run. Its JSON has no secret values.
+type Preview struct {
+	// Objects would be written, in this order.
+	Objects []Outcome `json:"objects"`
+	// Skipped cannot be undone, or need another flag. Unchanged need no write.
+	Skipped   []Outcome      `json:"skipped,omitempty"`
+	Unchanged []recreate.Ref `json:"unchanged,omitempty"`
+	// Conflicts are the later edits of the same fields.
+	Conflicts []changes.Conflict `json:"conflicts,omitempty"`
+	// Stale are the workloads whose pods read a reverted ConfigMap or Secret only when they start.
+	Stale []recreate.Ref `json:"stale,omitempty"`
+
+	host, caseName string
+	// untrustedSigner is set if a chosen change is from an untrusted backup.
+	untrustedSigner string
+}
+
+// Outcome is what happens to one object.
+type Outcome struct {
+	Object recreate.Ref `json:"object"`
+	// Change is absent if the object is skipped. Why then gives the reason.
+	Change recreate.Change `json:"change,omitempty"`
+	Why    i18n.Text       `json:"why,omitzero"`
+	// Fields have the current value as Old.
+	Fields []changes.Field `json:"fields,omitempty"`
+	Notes  []i18n.Text     `json:"notes,omitempty"`
+
+	content map[string]any
+}
+
+// destroysData reports whether the object is deleted with data that no rollback brings back.
+func (o Outcome) destroysData() bool {
+	ownsClaims := edit.Text(recreate.EditOf(o.content).From, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted") == "Delete"
+	return (o.Change == recreate.Removed || o.Change == recreate.Recreated) && (o.Object.HoldsData() || ownsClaims)
+}
+
+// target is an object with its current and its wanted content. Either is nil if it does not exist.
+type target struct {
+	recreate.Ref
+	live, wanted map[string]any
+	fields       []changes.Field
+}
+
+// DryRun works out the undo of some changes on the live objects, and tries it on an API server.
+func DryRun(ctx context.Context, fleet *rpc.Fleet, r Request) (Preview, error) {
+	h, err := fleet.API(ctx)
+	if err != nil {
+		return Preview{}, err
+	}
+	p := planner{Preview: Preview{Objects: []Outcome{}, host: h.Name, caseName: r.Case}, Request: r, cfg: fleet.Config, api: h}
+	if i := slices.IndexFunc(r.History, func(c changes.Change) bool { return r.isChosen(c) && c.UntrustedSigner != "" }); i >= 0 {
+		p.untrustedSigner = r.History[i].UntrustedSigner
+	}
+	histories := r.byObject()
+	live := make([]map[string]any, len(histories))
+	err = recreate.InParallel(ctx, len(histories), func(i int) (err error) {
+		if ref := r.refOf(histories[i]); ref.Version != "" {
+			live[i], err = h.Object(ctx, fleet.Config, ref)
+		}
+		return err
+	})
+	for i := 0; i < len(histories) && err == nil; i++ {
+		err = p.revert(histories[i], live[i])
+	}
+	if err == nil {
+		err = p.findStale(ctx)
+	}
+	if err == nil {
+		err = p.try(ctx)
+	}
+	return p.Preview, err
+}
+
+type planner struct {
+	Preview
+	Request
+	cfg     cluster.Config
+	api     *rpc.Host
+	targets []target
+}
+
+func (r Request) isChosen(c changes.Change) bool {
+	_, is := r.Chosen[c.ID]
+	return is
+}
+
+// byObject returns the history of each object that has a chosen change.
+func (r Request) byObject() (all [][]changes.Change) {
+	index := map[recreate.Ref]int{}
+	for _, c := range r.History {
+		key := recreate.Ref{Group: c.Object.Group, Resource: c.Object.Resource, Namespace: c.Object.Namespace, Name: c.Object.Name}
+		if _, seen := index[key]; !seen {
+			index[key], all = len(all), append(all, nil)
+		}
+		all[index[key]] = append(all[index[key]], c)
+	}
+	return slices.DeleteFunc(all, func(history []changes.Change) bool { return !slices.ContainsFunc(history, r.isChosen) })
+}
+
+// refOf returns the object in the version of its newest chosen change.
+func (r Request) refOf(history []changes.Change) recreate.Ref {
+	return history[slices.IndexFunc(history, r.isChosen)].Object
+}
+
+func (p *planner) skip(r recreate.Ref, why i18n.Text) {
+	p.Skipped = append(p.Skipped, Outcome{Object: r, Why: why})
+}
+
+// revert adds an object to the targets, unless it must stay as it is.
+func (p *planner) revert(history []changes.Change, live map[string]any) error {
+	ref := p.refOf(history)
+	if i := slices.IndexFunc(history, func(c changes.Change) bool { return p.isChosen(c) && !c.Unknown.IsZero() }); i >= 0 {
+		p.skip(ref, i18n.Textf("change %s: %s; `salvor undelete --source vault:newest --conflict replace` restores an object from a backup", history[i].ID, history[i].Unknown))
+		return nil
+	}
+	isTerminating := recreate.Terminating(live)
+	if isTerminating {
+		live = nil
+	}
+	reverted, err := changes.Revert(live, history, p.isChosen, p.Overwrite)
+	p.Conflicts = append(p.Conflicts, reverted.Conflicts...)
+	mayDelete := p.AllowDelete || slices.ContainsFunc(history, func(c changes.Change) bool { return c.Action == changes.Created && p.Chosen[c.ID] })
+	switch exists, isWanted := live != nil, reverted.Body != nil; {
+	case err != nil:
+		return err
+	case exists == isWanted && len(reverted.Fields) == 0:
+		p.Unchanged = append(p.Unchanged, ref)
+	case !isWanted && !mayDelete:
+		p.skip(ref, i18n.Textf("it would have to be deleted: add --allow-delete, or name the ID of that change"))
+	case isTerminating:
+		p.skip(ref, recreate.Tried{Why: recreate.WhyTerminating}.ExplainWhy())
+	default:
+		p.targets = append(p.targets, target{ref, live, reverted.Body, reverted.Fields})
+	}
+	return nil
+}
+
+// Plan builds the plan, which has only the hashes of the objects. It adds the objects to staged, which Stage must
+// copy before the plan runs. The error is plan.ErrNothingToDo if there is nothing to write.
+func (p Preview) Plan(cfg cluster.Config, staged contents.File) (plan.Plan, error) {
+	r := plan.ObjectRestore{UntrustedSigner: p.untrustedSigner}
+	var destroyed []string
+	for _, o := range p.Objects {
+		digest, err := staged.Add(o.content)
+		if err != nil {
+			return plan.Plan{}, err
+		}
+		r.Objects = append(r.Objects, recreate.Item{Ref: o.Object, Change: o.Change, SHA256: digest})
+		if o.destroysData() {
+			destroyed = append(destroyed, o.Object.String())
+		} else if o.Change.IsEdit() {
+			r.Overwritten++
+		}
+	}
+	for _, o := range p.Skipped {
+		r.Omitted = append(r.Omitted, o.Object.String())
+	}
+	var err error
+	if r.Objects, r.List, err = staged.Items(r.Objects); err != nil {
+		return plan.Plan{}, err
+	}
+	return plan.Undo(cfg, p.host, r, destroyed, p.caseName)
+}
+
+// Stage copies the objects of an approved plan to its host.
+func (p Preview) Stage(ctx context.Context, fleet *rpc.Fleet, staged contents.File) error {
+	h, err := fleet.Host(p.host)
+	if err != nil {
+		return err
+	}
+	return staged.Stage(ctx, h, p.caseName)
+}
