@@ -116,6 +116,8 @@ func (g *gathering) fetch(ctx context.Context, need needs.Need) error {
 		return g.awaitEvidence(ctx)
 	case needs.RecordedRevision:
 		g.Facts.RecordedRevision = max(g.recordedRevision(g.choices.Case), g.shippedRevision(ctx))
+	case needs.Suspects:
+		return g.findSuspects(ctx)
 	case needs.DeletedObjects:
 		g.choices.Earlier = g.findDeleted(ctx, plan.DeletedObjects(g.Facts, g.Diagnosis))
 		return ctx.Err()

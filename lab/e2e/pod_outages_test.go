@@ -24,8 +24,21 @@ func TestPodOutages(t *testing.T) {
 		b.expect(0, "recover --yes --verbose=false", "canary pods", "Done and verified")
 		b.kubectl("rollout status deployment/" + o.name + " --timeout=3m")
 	}
-	_, err := b.on("cp-1", outageFunctions+`kubectl -n kube-system get configmap coredns -o yaml | sed 's/forward \. /proxy . /' | kubectl replace -f -
-		kubectl -n kube-system delete pods -l k8s-app=kube-dns --wait=false`)
+	for _, o := range []outage{
+		{"corefile", `kubectl -n kube-system get configmap coredns -o yaml | sed 's/forward \. /proxy . /' | kubectl replace -f -
+			kubectl -n kube-system delete pods -l k8s-app=kube-dns --wait=false`, "Unknown directive 'proxy'"},
+		{"kube-proxy-server", `kubectl -n kube-system get configmap kube-proxy -o yaml | sed 's#server: https://[^:]*:6443#server: https://127.0.0.99:1#' | kubectl replace -f -
+			kubectl -n kube-system delete pods -l k8s-app=kube-proxy; iptables -t nat -F KUBE-SERVICES`, "ConfigMap kube-system/kube-proxy"},
+	} {
+		_, err := b.on("cp-1", outageFunctions+o.script+"\nkubectl -n kube-system create configmap unrelated-"+o.name)
+		b.must(err)
+		b.awaitPhrases(nil, o.cause, "Next: salvor recover")
+		b.expect(0, "recover --yes --verbose=false", "Undo the changes", "canary pods", "Done and verified")
+		b.kubectl("-n kube-system get configmap unrelated-" + o.name)
+	}
+	b.kubectl("create clusterrolebinding ingress --clusterrole=view --serviceaccount=default:default")
+	_, err := b.on("cp-1", "kubectl --kubeconfig /etc/kubernetes/super-admin.conf delete clusterrolebindings --all --wait=false")
 	b.must(err)
-	b.awaitPhrases(nil, "DNS does not work", "Unknown directive 'proxy'", "Next: salvor cluster changes")
+	b.expect(0, "recover --yes --verbose=false", "Deleted objects that come back", "Done and verified")
+	b.kubectl("get clusterrolebindings system:coredns kubeadm:node-proxier kubeadm:kubelet-bootstrap ingress")
 }

@@ -23,6 +23,8 @@ type Facts struct {
 	AskedLast bool `json:"askedLast,omitempty"`
 	// WorkersSought is true if the command has tried to add the workers that salvor.yaml does not list.
 	WorkersSought bool `json:"workersSought,omitempty"`
+	// Suspects is absent unless a link is broken that depends on objects in the API.
+	Suspects Known[Suspects] `json:"suspects,omitzero"`
 	// Compared has the users' changes in each copy of the data. It is absent unless the copies conflict.
 	Compared Comparisons `json:"compared,omitzero"`
 	// Backups lists the vault's backups, newest first. It is absent if the vault was not queried,

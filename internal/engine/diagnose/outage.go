@@ -24,6 +24,8 @@ type Outage struct {
 	Errors []string `json:"errors,omitempty"`
 	// Repair describes what `salvor recover` does about it. It is absent if there is no repair.
 	Repair []i18n.Text `json:"repair,omitempty"`
+	// Undoes is true if the repair undoes changes to objects in the API.
+	Undoes bool `json:"undoes,omitempty"`
 	// Manual says what a person has to do or decide on the host.
 	Manual []i18n.Text `json:"manual,omitempty"`
 	// Command is the shell command in Manual, if there is one.
@@ -53,7 +55,7 @@ func (d Diagnosis) Name() i18n.Text {
 		return i18n.Textf("the API server is down")
 	case chain.NoneWorks(d.Chain, cluster.LinkEndpoint):
 		return i18n.Textf("clients cannot use the API")
-	case d.Outages[0].Link.Name.IsForPods():
+	case d.Outages[0].Link.Name.IsForPods() && d.Outages[0].Link.Name != cluster.LinkDiscovery:
 		return i18n.Textf("pods cannot use the network")
 	case d.Outages[0].Link.InAPI:
 		return i18n.Textf("objects that the cluster needs are missing")
@@ -88,9 +90,10 @@ func outages(v view.Cluster, d Diagnosis, step Step) []Outage {
 	if ofPods := outagesOfPods(v); d.Scenario == Degraded && (len(all) == 0 || !slices.ContainsFunc(all, hasRepair) && slices.ContainsFunc(ofPods, hasRepair)) {
 		all = ofPods
 	}
+	all = withSuspects(v.Facts, all)
 	changesSetup := slices.ContainsFunc(all, func(o Outage) bool {
 		h, _ := v.Facts.Host(o.Host)
-		return len(o.Repair) > 0 && (!h.Node.Setup.Value.Remedy.OnlyRestarts() || len(o.Images) > 0 || o.Link.InAPI)
+		return len(o.Repair) > 0 && (!h.Node.Setup.Value.Remedy.OnlyRestarts() || len(o.Images) > 0 || !o.RepairsHost())
 	})
 	leftToPerson := step.Kind == "" || step.Salvor.Verb == VerbExplain
 	_, majorityFailsCheck := findBlockedMajority(v)
@@ -129,7 +132,7 @@ func outagesOfPods(v view.Cluster) (all []Outage) {
 		l, _ := n.Broken()
 		o := outageOf(v.Facts, n.Host, l)
 		switch {
-		case first.Name == cluster.LinkDiscovery: // its finding says more
+		case first.Name == cluster.LinkDiscovery && !hasSuspects(v.Facts, first.Name): // its finding says more
 			return nil
 		case !n.Unlisted || l.Pod != "" || l.InAPI:
 		case v.Facts.WorkersSought:

@@ -51,7 +51,7 @@ func (d Diagnosis) WantedWorkers(f cluster.Facts) (names []string) {
 // IsNoBetterThan reports whether each link that an earlier diagnosis meant to repair still fails with the same error.
 func (d Diagnosis) IsNoBetterThan(before Diagnosis) bool {
 	return len(before.Repairs()) > 0 && !slices.ContainsFunc(before.Repairs(), func(was Outage) bool {
-		return !slices.ContainsFunc(d.Outages, func(o Outage) bool {
+		return !d.undoHasFailed(was) && !slices.ContainsFunc(d.Outages, func(o Outage) bool {
 			return o.Host == was.Host && o.Link.Name == was.Link.Name && o.Link.Error != "" && logscan.SameError(o.Link.Error, was.Link.Error)
 		})
 	})

@@ -62,6 +62,8 @@ const (
 	RecordedRevision Kind = "recorded-revision"
 	// DeletedObjects looks for the earlier versions of the objects that a repair recreates.
 	DeletedObjects Kind = "deleted-objects"
+	// Suspects looks for the changes to the objects on which a broken link depends, and tries their undo.
+	Suspects Kind = "suspects"
 	// Quarantine asks the source's host what to suspend after the restore.
 	Quarantine Kind = "quarantine"
 )
@@ -103,10 +105,10 @@ func Next(s State) (Need, bool) {
 	var checks []func() Need
 	switch s.Goal {
 	case ForDiagnosis:
-		checks = []func() Need{s.backups, s.bucket, s.comparison}
+		checks = []func() Need{s.backups, s.bucket, s.comparison, s.suspects}
 	case ForRecovery:
 		checks = []func() Need{s.earlierSetup, s.outageWorkers, s.evidence, s.backups, s.bucket, s.comparison, s.sourceOnHost, s.plainSource, s.apiServers, s.workers, s.workerSetup,
-			s.recordedRevision, s.quarantine, s.deletedObjects}
+			s.recordedRevision, s.quarantine, s.suspects, s.deletedObjects}
 	case ForPlan:
 		checks = []func() Need{s.recordedRevision, s.quarantine}
 	}
@@ -124,7 +126,7 @@ func (s *State) Observed(f cluster.Facts) {
 	f.WorkersSought = s.Facts.WorkersSought
 	s.Facts = f
 	s.Tried = slices.DeleteFunc(slices.Clone(s.Tried), func(n Need) bool {
-		return slices.Contains([]Kind{LiveRevision, NewestBackup, AllBackups, Bucket, Comparison, RecordedRevision, Evidence}, n.Kind)
+		return slices.Contains([]Kind{LiveRevision, NewestBackup, AllBackups, Bucket, Comparison, RecordedRevision, Evidence, Suspects}, n.Kind)
 	})
 }
 
@@ -183,6 +185,11 @@ func (s State) evidence() Need {
 func (s State) recordedRevision() Need { return needIf(s.rebuilds(), RecordedRevision) }
 
 func (s State) quarantine() Need { return needIf(s.Plan.RestoresOldData(), Quarantine) }
+
+func (s State) suspects() Need {
+	_, found := s.Diagnosis.ObjectOutage(s.Facts)
+	return needIf(found && s.onlyRepairs(), Suspects)
+}
 
 func (s State) deletedObjects() Need {
 	return needIf(s.Plan.Task == plan.TaskRepair && len(plan.DeletedObjects(s.Facts, s.Diagnosis)) > 0, DeletedObjects)

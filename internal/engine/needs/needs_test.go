@@ -15,6 +15,8 @@ const bump = cluster.RevisionBump
 func allLost() *stories.World { return stories.Serving().Gone("m1", "m2", "m3") }
 func stopped() *stories.World { return stories.Serving().Dead("m1", "m2", "m3") }
 
+func withPods() *stories.World { return stories.HealthyControlPlane().WithPrograms().WithWorkloads() }
+
 func stateOf(w *stories.World, s State) State {
 	w.Facts.Config.Vault = &cluster.Vault{SigningKey: "/key"}
 	s.Facts, s.Diagnosis = w.Facts, diagnose.Diagnose(w.Facts)
@@ -60,6 +62,9 @@ func TestNext(t *testing.T) {
 		"a snapshot in S3":           {allLost(), recovery("snapshot:hm1:s3://b/s"), []Kind{AllBackups, Extract}},
 		"a zip is chosen":            {zipped, recovery(""), []Kind{AllBackups, Extract, APIServers, RecordedRevision}},
 		"Kubernetes":                 {kubernetes, recovery(""), []Kind{AllBackups, APIServers, Workers, RecordedRevision, Quarantine}},
+		"DNS crashes":                {withPods().DNSCrashes(), State{}, []Kind{Suspects}},
+		"its repair":                 {withPods().DNSCrashes(), recovery(""), []Kind{Suspects}},
+		"pods work":                  {withPods(), recovery(""), nil},
 		"only a plan":                {kubernetes, State{Goal: ForPlan}, []Kind{RecordedRevision, Quarantine}},
 	} {
 		s := stateOf(c.world, c.state)

@@ -45,6 +45,8 @@ type Plan struct {
 	// Config is the configuration of the control plane when the plan was built.
 	Config cluster.Config `json:"config"`
 	Steps  []Step         `json:"steps"`
+	// Reverts has the differences in the objects whose changes a repair undoes.
+	Reverts []cluster.SetupChange `json:"reverts,omitempty"`
 	// Expect describes the state that verification requires afterwards.
 	Expect Expect `json:"expect"`
 	// Warnings are what the operator must know before approving the plan.
@@ -136,6 +138,8 @@ type Choices struct {
 	Repair bool
 	// Earlier has the last known versions of the objects that DeletedObjects names.
 	Earlier []EarlierObject
+	// Undo is needed if the diagnosis blames changes to objects.
+	Undo ObjectUndo
 	// NoCanary omits the canary pods after a restore.
 	NoCanary bool
 	// Warnings are added to the plan's own.

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
 // TaskRepair repairs the setup of a control plane whose data is intact. Unlike other tasks, it has a diagnosis.
@@ -25,6 +26,9 @@ type repairer struct {
 	// whose kubelets are restarted until then.
 	apiIsDown bool
 	bypassed  []string
+	// recreated and reverts are what the undo of changes to objects does.
+	recreated []recreate.Ref
+	reverts   []cluster.SetupChange
 }
 
 func repair(in inputs) (Plan, error) {
@@ -33,7 +37,7 @@ func repair(in inputs) (Plan, error) {
 	awaited := 0
 	for i, o := range in.diag.Repairs() {
 		h, _ := in.facts.Host(o.Host)
-		if o.Link.InAPI {
+		if !o.RepairsHost() {
 			continue // below, once all the nodes work
 		}
 		r.repairNode(h, o)
@@ -46,6 +50,7 @@ func repair(in inputs) (Plan, error) {
 	for _, host := range hosts[awaited:] {
 		r.awaitAPI(host)
 	}
+	r.undoChanges()
 	if i := slices.IndexFunc(in.diag.Repairs(), func(o diagnose.Outage) bool { return o.Link.InAPI }); i >= 0 {
 		r.repairObjects(in.diag.Repairs()[i].Host)
 	}
@@ -64,7 +69,7 @@ func (r *repairer) compose(t Task, warnings ...i18n.Text) (Plan, error) {
 		return Plan{}, err
 	}
 	p.Scenario, p.Expect.Checks = r.diag.Scenario, []Check{CheckLinks, CheckLasting, CheckSteps}
-	if p.HasStep(action.KindWalkCanary) {
+	if p.Reverts = r.reverts; p.HasStep(action.KindWalkCanary) {
 		p.Expect.Checks = slices.Insert(p.Expect.Checks, 1, CheckDataPlane)
 	}
 	for _, m := range r.membersIn(cluster.StateServing) {
@@ -233,6 +238,8 @@ func (p Plan) IsWorthUndoing() bool {
 		case action.EditFiles:
 			restoresLost := slices.ContainsFunc(a.Edits, func(e cluster.FileEdit) bool { return e.Change.Kind == cluster.SetupCreated })
 			changes, mustStay = true, mustStay || restoresLost || !a.Trouble.UnsafeStart.IsZero()
+		case action.MakeObjects:
+			changes = true
 		case action.RunCommand:
 			changes = changes || len(a.Undo) > 0
 		default:
@@ -241,7 +248,7 @@ func (p Plan) IsWorthUndoing() bool {
 	return p.Task == TaskRepair && changes && !mustStay
 }
 
-// FileChanges returns what a plan writes to the files of each host, in the order of its steps.
+// FileChanges returns what a plan writes to the files of each host and to the objects that it reverts, in the order of its steps.
 func (p Plan) FileChanges() (hosts []string, changes []cluster.SetupChange) {
 	for _, s := range p.Steps {
 		var edits []cluster.FileEdit
@@ -252,6 +259,9 @@ func (p Plan) FileChanges() (hosts []string, changes []cluster.SetupChange) {
 		}
 		for _, e := range edits {
 			hosts, changes = append(hosts, s.Host), append(changes, e.Change)
+		}
+		if s.Action.Kind() == action.KindMakeObjects {
+			hosts, changes = append(hosts, slices.Repeat([]string{"API"}, len(p.Reverts))...), append(changes, p.Reverts...)
 		}
 	}
 	return hosts, changes

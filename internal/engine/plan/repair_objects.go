@@ -25,10 +25,11 @@ func (r *repairer) repairObjects(host string) {
 		r.warnings = append(r.warnings, i18n.Textf("Every copy of admin.conf gets full access again. Do not approve this if the binding was deleted to revoke a leaked one."))
 	}
 	nodes, register := r.recreateNodes()
-	if edits = slices.Concat(edits, r.recreateBindings(), nodes); len(edits) > 0 {
+	edits = slices.DeleteFunc(slices.Concat(edits, r.recreateBindings(), nodes), func(e edit.Edit) bool { return r.comesBack(e.Object) })
+	if len(edits) > 0 {
 		r.then(host, host, action.EditObjects{Edits: edits})
 	}
-	lacksDefaults := slices.ContainsFunc(lostBindings(r.facts), func(b cluster.Binding) bool { return b.Subject == "" })
+	lacksDefaults := slices.ContainsFunc(lostBindings(r.facts), func(b cluster.Binding) bool { return b.Subject == "" && !r.comesBack(bindingRef(b.Name)) })
 	if lacksDefaults {
 		r.restart(h, chain.Link{Name: cluster.LinkAPIServer}, cluster.Remedy{Restart: []string{string(cluster.RoleAPIServer)}})
 		r.then(h.Name, "defaults."+h.Name, action.AwaitAPI{})

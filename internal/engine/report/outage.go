@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"io"
 	"path/filepath"
 	"slices"
@@ -116,7 +117,7 @@ func (s *screen) outages(d diagnose.Diagnosis, f cluster.Facts, limit int, refus
 		}
 		h, _ := f.Host(first.Host)
 		for _, c := range first.Changes[:min(len(first.Changes), limit)] {
-			s.change(s.o.outlineChange(c, h.Reached.Value.Clock, max(1, 2*limit/len(first.Changes))))
+			s.change(s.o.outlineChange(c, cmp.Or(h.Reached.Value.Clock, f.At), max(1, 2*limit/len(first.Changes))))
 		}
 		for _, advice := range first.Manual {
 			s.hanging("→", s.o.labelled(first.Host, s.o.text(advice)))
@@ -147,6 +148,9 @@ func (b *briefDiagnosis) alarms() []rules.Finding {
 
 // outlineChanges describes what has changed on all hosts since they last worked.
 func (o Options) outlineChanges(f cluster.Facts, limit int) (all []ChangeOutline) {
+	for _, c := range f.Suspects.Value.Changes {
+		all = append(all, o.outlineChange(c, f.At, limit))
+	}
 	for _, h := range f.Hosts {
 		for _, c := range h.Node.Setup.Value.AllChanges() {
 			outline := o.outlineChange(c, h.Reached.Value.Clock, limit)

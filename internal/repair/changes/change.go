@@ -230,3 +230,17 @@ func (c Change) touches(path fielddiff.Path) bool { return slices.ContainsFunc(c
 
 // By returns the user, or else the field manager. It is empty if both are unknown.
 func (c Change) By() string { return cmp.Or(c.User, c.Manager) }
+
+// IsBySalvor reports whether a case has made the change.
+func (c Change) IsBySalvor() bool { return isSalvor(c.Manager) }
+
+// Versions returns the object before and after the change, as far as it exists and is known. They contain secrets.
+func (c Change) Versions() (all []recreate.Object) {
+	before, after, _ := c.versions() // Unknown has the error
+	for _, body := range []map[string]any{before, after} {
+		if body != nil {
+			all = append(all, recreate.Object{Ref: c.Object, Body: body})
+		}
+	}
+	return all
+}

@@ -1,6 +1,11 @@
 package changes
 
-import "github.com/salvor-project/salvor/internal/base/i18n"
+import (
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
 
 // Text says what happened to the object.
 func (c Change) Text() i18n.Text { return c.Action.Text(c.Object.String()) }
@@ -34,4 +39,27 @@ func (f Field) Text() i18n.Text {
 		return i18n.Textf("%s: %s → (none)", f.Path, f.Old)
 	}
 	return i18n.Verbatim(f.Path + ": " + f.Old + " → " + f.New)
+}
+
+// Outline describes the change in the form in which a diagnosis has those to files.
+func (c Change) Outline() cluster.SetupChange {
+	out := cluster.SetupChange{Name: c.Object.String() + " (" + strings.TrimSuffix(c.ID+", "+c.By(), ", ") + ")", Kind: string(c.Action), At: c.At, Lines: DiffLines(c.Fields)}
+	if c.Action == Changed && !c.Unknown.IsZero() {
+		out.Lines = []cluster.DiffLine{{Op: "-", Text: "?"}}
+	}
+	return out
+}
+
+// DiffLines returns the fields that are not secret as the lines of a diff.
+func DiffLines(fields []Field) (lines []cluster.DiffLine) {
+	for _, f := range fields {
+		if f.Old != "" {
+			lines = append(lines, cluster.DiffLine{Op: "-", Text: f.Path + ": " + f.Old})
+		}
+		if f.New != "" {
+			lines = append(lines, cluster.DiffLine{Op: "+", Text: f.Path + ": " + f.New})
+		}
+		lines = append(lines, f.Lines...)
+	}
+	return lines
 }

@@ -21,6 +21,8 @@ type Query struct {
 	Since time.Time
 	// Objects selects the objects. If it is nil, all are selected.
 	Objects func(recreate.Ref) bool
+	// OnlyMember leaves out the shipped log, which takes longer to read.
+	OnlyMember bool
 	// Scratch is the directory for a copy of a backup. By default it is a temporary one.
 	Scratch string
 }
@@ -143,7 +145,11 @@ func (r reading) list(q Query) List {
 func readLogs(ctx context.Context, fleet *rpc.Fleet, q *Query) reading {
 	keys := sync.OnceValue(func() kube.Encryption { return HostKeys(ctx, fleet) })
 	var shipped, member reading
-	log, closeVault := shipped.openLog(ctx, fleet.Config)
+	cfg := fleet.Config
+	if q.OnlyMember {
+		cfg.Vault = nil
+	}
+	log, closeVault := shipped.openLog(ctx, cfg)
 	defer closeVault()
 	if q.Since.IsZero() {
 		q.Since = time.Now().Add(-DefaultPeriod)

@@ -45,6 +45,9 @@ func (p *planner) findStale(ctx context.Context) error {
 }
 
 func (p *planner) addStale(ctx context.Context, r recreate.Ref) error {
+	if slices.Contains(p.Stale, r) {
+		return nil
+	}
 	i := slices.IndexFunc(p.targets, func(t target) bool { return t.ID() == r.ID() })
 	if i >= 0 && !reflect.DeepEqual(edit.Get(p.targets[i].live, "spec", "template"), edit.Get(p.targets[i].wanted, "spec", "template")) {
 		return nil // the undo replaces its pods anyway

@@ -28,6 +28,8 @@ type Request struct {
 	AllowDelete bool
 	// Restart also restarts the workloads in Preview.Stale.
 	Restart bool
+	// AlsoStale are workloads that count as stale whatever they read, if anything is undone.
+	AlsoStale []recreate.Ref
 	// Case is the name of the case that would make the writes.
 	Case string
 }
@@ -98,6 +100,9 @@ func DryRun(ctx context.Context, fleet *rpc.Fleet, r Request) (Preview, error) {
 	}
 	if err == nil {
 		err = p.findStale(ctx)
+	}
+	for i := 0; i < len(r.AlsoStale) && len(p.targets) > 0 && err == nil; i++ {
+		err = p.addStale(ctx, r.AlsoStale[i])
 	}
 	if err == nil {
 		err = p.try(ctx)
@@ -172,12 +177,50 @@ func (p *planner) revert(history []changes.Change, live map[string]any) error {
 // Plan builds the plan, which has only the hashes of the objects. It adds the objects to staged, which Stage must
 // copy before the plan runs. The error is plan.ErrNothingToDo if there is nothing to write.
 func (p Preview) Plan(cfg cluster.Config, staged contents.File) (plan.Plan, error) {
-	r := plan.ObjectRestore{UntrustedSigner: p.untrustedSigner}
+	r, destroyed, err := p.restore(staged)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	return plan.Undo(cfg, p.host, r, destroyed, p.caseName)
+}
+
+// ForRepair is Plan for an undo that is part of a repair. A repair destroys no data.
+func (p Preview) ForRepair(staged contents.File) (u plan.ObjectUndo, err error) {
 	var destroyed []string
+	if u.ObjectRestore, destroyed, err = p.restore(staged); len(destroyed) > 0 {
+		return u, i18n.Errorf("the undo would delete %s", destroyed[0])
+	}
+	u.Host = p.host
+	for _, o := range p.Objects {
+		c := cluster.SetupChange{Name: o.Object.String(), Kind: cluster.SetupChanged, Lines: changes.DiffLines(o.Fields)}
+		if o.Change == recreate.Removed {
+			c.Kind = cluster.SetupDeleted
+		}
+		if o.Change.IsEdit() {
+			u.Reverts = append(u.Reverts, c)
+		}
+		if slices.ContainsFunc(p.Conflicts, func(c changes.Conflict) bool { return c.Object.ID() == o.Object.ID() }) {
+			u.Overwrites = append(u.Overwrites, c.Name)
+		}
+		if note, returns := o.returnNote(); returns {
+			u.Notes = append(u.Notes, i18n.Textf("%s: %s", c.Name, note))
+		}
+	}
+	return u, err
+}
+
+// returnNote returns a note if a tool will put back what is undone in an existing object.
+func (o Outcome) returnNote() (i18n.Text, bool) {
+	return recreate.ReturnNote(recreate.Object{Ref: o.Object, Body: recreate.EditOf(o.content).From})
+}
+
+// restore adds the objects to staged, and returns their writes. destroyed names those whose data is deleted with them.
+func (p Preview) restore(staged contents.File) (r plan.ObjectRestore, destroyed []string, err error) {
+	r.UntrustedSigner = p.untrustedSigner
 	for _, o := range p.Objects {
 		digest, err := staged.Add(o.content)
 		if err != nil {
-			return plan.Plan{}, err
+			return r, nil, err
 		}
 		r.Objects = append(r.Objects, recreate.Item{Ref: o.Object, Change: o.Change, SHA256: digest})
 		if o.destroysData() {
@@ -189,11 +232,8 @@ func (p Preview) Plan(cfg cluster.Config, staged contents.File) (plan.Plan, erro
 	for _, o := range p.Skipped {
 		r.Omitted = append(r.Omitted, o.Object.String())
 	}
-	var err error
-	if r.Objects, r.List, err = staged.Items(r.Objects); err != nil {
-		return plan.Plan{}, err
-	}
-	return plan.Undo(cfg, p.host, r, destroyed, p.caseName)
+	r.Objects, r.List, err = staged.Items(r.Objects)
+	return r, destroyed, err
 }
 
 // Stage copies the objects of an approved plan to its host.

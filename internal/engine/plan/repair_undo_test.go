@@ -1,0 +1,57 @@
+package plan_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+func undoOf(items ...recreate.Item) plan.Choices {
+	return plan.Choices{Case: "case", Token: "token", Repair: true, Undo: plan.ObjectUndo{Host: "hm2", ObjectRestore: plan.ObjectRestore{Objects: items}}}
+}
+
+func TestUndoAsARepairEndsWithTheCanary(t *testing.T) {
+	w := stories.HealthyControlPlane().WithPrograms().WithWorkloads().DNSCrashes()
+	w.Facts.Suspects = cluster.Is(cluster.Suspects{Link: cluster.LinkDNS, Undo: i18n.Verbatim("undo it")})
+	c := undoOf(recreate.Item{Ref: recreate.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "kube-system", Name: "coredns"}, Change: recreate.Edited})
+	c.Undo.Reverts, c.Undo.Overwrites = []cluster.SetupChange{{Name: "ConfigMap kube-system/coredns"}}, []string{"ConfigMap kube-system/coredns"}
+	p := mustBuild(t, w, c)
+	const want = "make-objects@hm2 start-canary@hm1 walk-canary@hm1 walk-canary@hm2 walk-canary@hm3 end-canary@hm1"
+	if _, shown := p.FileChanges(); stepsInOrder(p) != want || len(shown) != 1 || !p.IsWorthUndoing() {
+		t.Errorf("got %s, which shows %v; want %s with one diff, and worth a rollback", stepsInOrder(p), shown, want)
+	}
+	if warnings := fmt.Sprint(p.Warnings); !strings.Contains(warnings, "changed again") || strings.Contains(warnings, "come back") {
+		t.Errorf("got the warnings %s, want only that about the later edit", warnings)
+	}
+}
+
+func TestBindingsThatTheUndoLacksComeFromTheirInstallers(t *testing.T) {
+	binding := func(name string) recreate.Item {
+		return recreate.Item{Ref: recreate.Ref{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "clusterrolebindings", Kind: "ClusterRoleBinding", Name: name}, Change: recreate.Created}
+	}
+	for _, c := range []struct {
+		undone         []recreate.Item
+		steps, warning string
+	}{
+		{[]recreate.Item{binding("system:kube-scheduler"), binding("system:coredns"), binding("ingress")}, "make-objects@hm2", "ClusterRoleBinding ingress"},
+		{[]recreate.Item{binding("system:kube-scheduler")}, "make-objects@hm2 edit-objects@hm1", "come back (1)"},
+		{nil, "edit-objects@hm1 restart-unit@kubelet.hm1 await-api@defaults.hm1", "stay deleted"},
+	} {
+		w := stories.HealthyControlPlane().WithPrograms().EachObjects(func(o *cluster.APIObjects) {
+			o.LostBindings = cluster.Is([]cluster.Binding{{Name: "system:kube-scheduler"}, {Name: "system:coredns", Namespace: "kube-system", Subject: "coredns"}})
+		})
+		w.Facts.Suspects = cluster.Is(cluster.Suspects{Link: cluster.LinkControllers, Changes: make([]cluster.SetupChange, 3)})
+		if c.undone != nil {
+			w.Facts.Suspects.Value.Undo = i18n.Verbatim("undo it")
+		}
+		if p := mustBuild(t, w, undoOf(c.undone...)); stepsInOrder(p) != c.steps || !strings.Contains(fmt.Sprint(p.Warnings), c.warning) {
+			t.Errorf("got %s with the warnings %v; want %s and %q", stepsInOrder(p), p.Warnings, c.steps, c.warning)
+		}
+	}
+}

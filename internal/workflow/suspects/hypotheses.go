@@ -1,0 +1,130 @@
+package suspects
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/repair/changes"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+// hypothesis is a set of changes that one command has made, newest first.
+type hypothesis struct {
+	changes []changes.Change
+	// workloads depend on the changed objects.
+	workloads []recreate.Ref
+	// isBlamed is true if an error points at one of the changes.
+	isBlamed bool
+}
+
+func (h hypothesis) has(c changes.Change) bool {
+	return slices.ContainsFunc(h.changes, func(own changes.Change) bool { return own.ID == c.ID })
+}
+
+// text describes the undo. It also tells the hypotheses apart.
+func (h hypothesis) text() i18n.Text {
+	first := h.changes[0]
+	if len(h.changes) == 1 {
+		return i18n.Textf("undo the change %s to %s", first.ID, first.Object.String())
+	}
+	return i18n.Textf("undo %d changes, the last of them %s to %s", len(h.changes), first.ID, first.Object.String())
+}
+
+// hypotheses groups the changes to the dependencies by command. Those that an error points at come first, and
+// otherwise the newest. list is newest first. If asOne is true, all of them are known to be at fault.
+func (d *dependencies) hypotheses(list []changes.Change, asOne bool) (all []hypothesis) {
+	index, deleted := map[string]int{}, map[recreate.Need]bool{}
+	for _, c := range list {
+		id := c.Object.ID()
+		isEarlierDeletion := c.Action == changes.Deleted && deleted[id]
+		if deleted[id] = deleted[id] || c.Action == changes.Deleted; isEarlierDeletion || !d.canBreak(c) {
+			continue
+		}
+		key := cmp.Or(c.Group, c.ID)
+		if asOne {
+			key = ""
+		}
+		if _, seen := index[key]; !seen {
+			index[key], all = len(all), append(all, hypothesis{})
+		}
+		h := &all[index[key]]
+		h.changes, h.workloads = append(h.changes, c), append(h.workloads, d.users[id]...)
+		h.isBlamed = h.isBlamed || d.rejects[id] || d.isInErrors(c)
+	}
+	for i := range all {
+		all[i].addDeletedAlong(list)
+	}
+	rank := func(h hypothesis) int { return slices.Index([]bool{h.isBlamed, true}, true) }
+	slices.SortStableFunc(all, func(a, b hypothesis) int { return rank(a) - rank(b) })
+	return all
+}
+
+// canBreak reports whether a change can have broken the link. The creation of a dependency cannot, and neither can
+// its labels and annotations, or a restart.
+func (d *dependencies) canBreak(c changes.Change) bool {
+	_, isNeeded := d.users[c.Object.ID()]
+	switch {
+	case !isNeeded || c.IsBySalvor():
+		return false
+	case d.rejects[c.Object.ID()]:
+		return c.Action == changes.Changed || c.Action == changes.Created && !c.Object.HoldsData()
+	case c.Action == changes.Changed && c.Unknown.IsZero():
+		return !d.onlyMissing && slices.ContainsFunc(c.Fields, func(f changes.Field) bool {
+			return !strings.HasPrefix(f.Path, "metadata.") && !strings.HasSuffix(f.Path, "kubectl.kubernetes.io/restartedAt")
+		})
+	}
+	return c.Action == changes.Deleted || c.Action == changes.Changed && !d.onlyMissing
+}
+
+// addDeletedAlong adds what `kubectl delete --all`, or the deletion of a namespace, has taken with a dependency.
+// It leaves out the objects that have been created again.
+func (h *hypothesis) addDeletedAlong(list []changes.Change) {
+	own, seen := slices.Clone(h.changes), map[recreate.Need]bool{}
+	for _, c := range list {
+		takesAlong := func(x changes.Change) bool {
+			sameCollection := x.Object.Resource == c.Object.Resource && x.Object.Namespace == c.Object.Namespace && x.Object.Kind != "Namespace"
+			isItsNamespace := x.Object.Kind == "Namespace" && x.Object.Name == c.Object.Namespace
+			return x.Action == changes.Deleted && x.Group == c.Group && (sameCollection || isItsNamespace)
+		}
+		if c.Action == changes.Deleted && c.Group != "" && !seen[c.Object.ID()] && slices.ContainsFunc(own, takesAlong) && !h.has(c) {
+			h.changes = append(h.changes, c)
+		}
+		seen[c.Object.ID()] = true
+	}
+}
+
+// isInErrors reports whether an error has a word that a change has added, or the name of what it has deleted.
+func (d *dependencies) isInErrors(c changes.Change) bool {
+	var added, removed []string
+	if c.Action == changes.Deleted {
+		added = []string{c.Object.Name}
+	}
+	for _, f := range c.Fields {
+		added, removed = append(added, words(f.New)...), append(removed, words(f.Old)...)
+		for _, l := range f.Lines {
+			if l.Op == "+" {
+				added = append(added, words(l.Text)...)
+			} else {
+				removed = append(removed, words(l.Text)...)
+			}
+		}
+	}
+	const shortest = 4
+	inErrors := words(strings.Join(d.errors, " "))
+	return slices.ContainsFunc(added, func(w string) bool {
+		return len(w) >= shortest && !slices.Contains(removed, w) && slices.Contains(inErrors, w)
+	})
+}
+
+// words splits a text so that names and addresses stay whole.
+func words(text string) (all []string) {
+	for w := range strings.FieldsFuncSeq(text, func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-", r)
+	}) {
+		all = append(all, strings.Trim(w, ".-"))
+	}
+	return all
+}

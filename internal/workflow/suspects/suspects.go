@@ -1,0 +1,154 @@
+// Package suspects finds the changes to API objects that may have broken a link, and the undo to try next. It only
+// reads, and makes server-side dry runs.
+package suspects
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/changes"
+	"github.com/salvor-project/salvor/internal/workflow/history"
+	"github.com/salvor-project/salvor/internal/workflow/undo"
+)
+
+const (
+	// period is how far back a change is suspected. A bad configuration often does no harm until its pods restart.
+	period = 24 * time.Hour
+	// maxShown limits the changes in a result.
+	maxShown = 20
+)
+
+// Question describes an outage.
+type Question struct {
+	Facts cluster.Facts
+	Link  chain.Link
+	// MayUndo is false if the changes are only to be listed.
+	MayUndo bool
+	// Case is the name of the case that would make the undo.
+	Case string
+}
+
+// Result has the suspects, and the dry run of their undo if they have one.
+type Result struct {
+	cluster.Suspects
+	Preview undo.Preview
+
+	// mayLackSome is true if another source may know more.
+	mayLackSome bool
+}
+
+// Find reads a member's writes. If those are not enough, it also reads the shipped log, which downloads a backup.
+func Find(ctx context.Context, fleet *rpc.Fleet, q Question) (Result, error) {
+	api, err := fleet.API(ctx)
+	if err != nil {
+		return Result{}, err
+	}
+	from := history.Query{Since: time.Now().Add(-period), OnlyMember: true}
+	first, err := q.search(ctx, fleet, api, from)
+	if isEnough := err == nil && !first.mayLackSome; isEnough || fleet.Config.Vault == nil {
+		return first, err
+	}
+	from.OnlyMember = false
+	second, secondErr := q.search(ctx, fleet, api, from)
+	if secondErr != nil && len(first.Changes) > 0 {
+		return first, err
+	}
+	return second, secondErr
+}
+
+func (q Question) search(ctx context.Context, fleet *rpc.Fleet, api *rpc.Host, from history.Query) (Result, error) {
+	l, err := history.Read(ctx, fleet, from)
+	if err != nil {
+		return Result{}, err
+	}
+	needed, err := findDependencies(ctx, fleet.Config, api, q, l.Changes)
+	if err != nil {
+		return Result{}, err
+	}
+	r, all := Result{Suspects: cluster.Suspects{Link: q.Link.Name}}, needed.hypotheses(l.Changes, q.Link.InAPI)
+	var chosen hypothesis
+	if q.MayUndo {
+		if chosen, r.Preview, err = q.firstToTry(ctx, fleet, l.Changes, all); err != nil {
+			return Result{}, err
+		}
+	}
+	if len(chosen.changes) > 0 {
+		r.Undo = chosen.text()
+	}
+	shown := slices.Clone(chosen.changes)
+	for _, h := range all {
+		shown = append(shown, slices.DeleteFunc(slices.Clone(h.changes), chosen.has)...)
+	}
+	for _, c := range shown[:min(len(shown), maxShown)] {
+		r.Changes = append(r.Changes, c.Outline())
+	}
+	lacksContent := slices.ContainsFunc(shown, func(c changes.Change) bool { return !c.Unknown.IsZero() })
+	r.mayLackSome = q.MayUndo && (lacksContent || r.Undo.IsZero() && len(l.Gaps(time.Now())) > 0)
+	return r, nil
+}
+
+const (
+	// maxSingles is how many hypotheses are tried by themselves. Each that fails takes minutes.
+	maxSingles = 3
+	// maxDryRuns limits the hypotheses that are examined.
+	maxDryRuns = 10
+	// togetherWithin is how close in time the changes are that may have broken a link together.
+	togetherWithin = time.Hour
+)
+
+// firstToTry returns the first hypothesis that has not been tried, and whose undo would change something. The last
+// resort is the undo of those that have failed by themselves, all at once.
+func (q Question) firstToTry(ctx context.Context, fleet *rpc.Fleet, list []changes.Change, all []hypothesis) (hypothesis, undo.Preview, error) {
+	var failed []hypothesis
+	for _, h := range all[:min(len(all), maxDryRuns)] {
+		if q.hasTried(h) {
+			failed = append(failed, h)
+		} else if len(failed) < maxSingles {
+			if p, helps, err := q.dryRun(ctx, fleet, list, h); helps || err != nil {
+				return h, p, err
+			}
+		}
+	}
+	if h := together(failed); len(h.changes) > 0 && !q.hasTried(h) {
+		if p, helps, err := q.dryRun(ctx, fleet, list, h); helps || err != nil {
+			return h, p, err
+		}
+	}
+	return hypothesis{}, undo.Preview{}, nil
+}
+
+func (q Question) hasTried(h hypothesis) bool {
+	return slices.ContainsFunc(q.Facts.Config.Inquiry.Tried, func(summary string) bool { return strings.Contains(summary, h.text().String()) })
+}
+
+// dryRun reports whether the undo of a hypothesis would write any of its objects.
+func (q Question) dryRun(ctx context.Context, fleet *rpc.Fleet, list []changes.Change, h hypothesis) (undo.Preview, bool, error) {
+	r := undo.Request{History: list, Chosen: map[string]bool{}, Overwrite: true, Restart: true, AlsoStale: h.workloads, Case: q.Case}
+	for _, c := range h.changes {
+		if c.UntrustedSigner == "" { // nobody may be there to ask
+			r.Chosen[c.ID] = true
+		}
+	}
+	p, err := undo.DryRun(ctx, fleet, r)
+	isOwn := func(o undo.Outcome) bool {
+		return slices.ContainsFunc(h.changes, func(c changes.Change) bool { return c.Object.ID() == o.Object.ID() })
+	}
+	p.Skipped = slices.DeleteFunc(p.Skipped, func(o undo.Outcome) bool { return !isOwn(o) }) // a restart only saves time
+	return p, slices.ContainsFunc(p.Objects, isOwn), err
+}
+
+// together returns the hypotheses from about the time of the first one, as one.
+func together(all []hypothesis) (sum hypothesis) {
+	for _, h := range all {
+		if h.changes[0].At.Sub(all[0].changes[0].At).Abs() <= togetherWithin {
+			sum.changes, sum.workloads = append(sum.changes, h.changes...), append(sum.workloads, h.workloads...)
+		}
+	}
+	slices.SortStableFunc(sum.changes, func(a, b changes.Change) int { return b.At.Compare(a.At) })
+	return sum
+}
