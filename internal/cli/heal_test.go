@@ -90,7 +90,7 @@ func TestIntegrationHealLeavesTwoFaultsAlone(t *testing.T) {
 	check(t, errors.Join(k.cluster.Kill("m2"), k.cluster.Kill("m3"), os.RemoveAll(k.cluster.DataDir("m3"))))
 	awaits := k.events()
 	k.healers(cluster.Heal{May: []cluster.Repair{cluster.ReplaceMember}})
-	awaits("heal", ": Self-healing needs an operator. Only 0 of 3 members are known to be serving. Run `salvor diagnose`.")
+	awaits("heal", ": Self-healing needs an operator. 0 of 3 members are known to be serving. Run `salvor diagnose`.")
 	if cases, _ := filepath.Glob(k.path("cases", "*")); len(cases) > 0 {
 		t.Errorf("got cases %v, want none", cases)
 	}

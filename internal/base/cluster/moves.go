@@ -143,10 +143,10 @@ func isWholeAddress(kind, before, after string) bool {
 	return true
 }
 
-// endsInPath reports whether the last word of a text is the beginning of an absolute path, and not of a URL.
+// endsInPath reports whether the last word of a text is the beginning of a path, and not of a URL.
 func endsInPath(text string) bool {
 	word := text[strings.LastIndexAny(text, " \t\r\n\"'=,:[")+1:]
-	return strings.HasPrefix(word, "/") && !strings.HasPrefix(word, "//")
+	return strings.Contains(word, "/") && !strings.HasPrefix(word, "//")
 }
 
 // Moved returns the configuration with the new addresses, and with the moves recorded.

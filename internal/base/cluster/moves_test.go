@@ -40,7 +40,7 @@ func TestParseMovesRefuses(t *testing.T) {
 
 func TestMovesKeepPaths(t *testing.T) {
 	moves := cluster.Moves{{From: "10.0.0.1", To: "10.1.0.1"}}
-	for _, path := range []string{"/data/10.0.0.1/etcd", "/var/lib/etcd-10.0.0.1", "/etc/ssl/10.0.0.1-key.pem"} {
+	for _, path := range []string{"/data/10.0.0.1/etcd", "/var/lib/etcd-10.0.0.1", "/etc/ssl/10.0.0.1-key.pem", "~/.ssh/10.0.0.1", "/mnt/etcd data/10.0.0.1"} {
 		flags := "--key-file=" + path + " --listen-peer-urls=https://"
 		if got := moves.Replace(flags + "10.0.0.1:2380"); got != flags+"10.1.0.1:2380" {
 			t.Errorf("got %s, want the old path and the new URL", got)

@@ -82,7 +82,7 @@ func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Obser
 	switch {
 	case len(notServing) > 1, len(serving) <= len(d.Members)/2:
 		observed.Doubt = i18n.New(tooFew,
-			"{2:|Only }%d of %d {member|members} {1:2:is|are} known to be serving. Run `salvor diagnose`.", len(serving), len(d.Members))
+			"%d of %d {member|members} {1:2:is|are} known to be serving. Run `salvor diagnose`.", len(serving), len(d.Members))
 	case d.Level.Data != diagnose.D0, d.Level.Availability != diagnose.T0 && d.Level.Availability != diagnose.T1 && !d.HasQuorum():
 		observed.Doubt = i18n.New("heal.level", "The cluster is at level %s. Run `salvor diagnose`.", d.Level)
 	case len(notServing) == 1 && !anyMemberList(f, serving): // an operator may have removed the member

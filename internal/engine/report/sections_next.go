@@ -119,7 +119,7 @@ func (t builder) stepsAfterRecovery() []string {
 	if p.Quarantines() {
 		out = append(out, o.sayf("The cluster is in QUARANTINE until you lift it. See `salvor workloads quarantine show`."))
 	}
-	if !p.Loss.NoneKnown() {
+	if p.Task == "" && !p.Loss.NoneKnown() {
 		out = append(out, o.sayf("Check external resources: nodes, volumes and load balancers created after the source was taken may still exist, although the cluster no longer knows them."))
 	}
 	switch p.Scenario {

@@ -35,7 +35,7 @@ are caught up. Failures are retried with backoff, and the webhook is notified of
 both the failure and the recovery.
 
 If salvor.yaml sets vault.log.every, the agents also ship etcd's WAL between
-backups, so that a disaster loses about one second of writes (docs/guides/point-in-time-recovery.md).
+backups, so that a disaster loses only the last seconds of writes (docs/guides/point-in-time-recovery.md).
 
 If it sets watch.every, they also diagnose the cluster periodically, and report
 to /metrics and the webhook (docs/guides/monitoring.md).
