@@ -61,7 +61,8 @@ func TestIntegrationUndo(t *testing.T) {
 	s := newAPIFixture(t)
 	s.server.Controllers(t, "deployment,replicaset,serviceaccount,namespace,garbagecollector,endpointslice,root-ca-cert-publisher")
 	s.apply(shopManifest)
-	for _, step := range []func(){s.undoesFiveOfFiftyFive, s.undoAsksAboutConflicts, s.undoHandlesImmutableFields, s.undoRestartsPods, s.undoKeepsEditsAfterThePlan, s.undoesNamespaces} {
+	for _, step := range []func(){s.undoesFiveOfFiftyFive, s.undoAsksAboutConflicts, s.undoHandlesImmutableFields, s.undoRestartsPods, s.undoKeepsEditsAfterThePlan,
+		s.undoWarnsOfTools, s.undoSkipsWhatAPolicySets, s.undoesNamespaces} {
 		step()
 	}
 	for _, line := range []string{"undo", "undo web", "undo deploy/web", "undo 0123abcd deploy/web", "undo 0123abcd --conflict merge", "changes deploy/"} {
@@ -197,6 +198,55 @@ func (s apiFixture) undoKeepsEditsAfterThePlan() {
 	}
 	s.wantField(shopDeployment, "spec replicas", "1")
 	s.wantField(shopDeployment, "metadata labels before-yes", "set")
+}
+
+func (s apiFixture) undoWarnsOfTools() {
+	for _, name := range []string{"values", "routes"} {
+		s.send(http.MethodPost, "/api/v1/namespaces/shop/configmaps?fieldManager=helm", fields{"metadata": fields{"name": name,
+			"labels":      fields{"app.kubernetes.io/managed-by": "Helm"},
+			"annotations": fields{"meta.helm.sh/release-name": "site", "meta.helm.sh/release-namespace": "shop"}}})
+	}
+	l := s.listChanges("-n shop").Changes
+	if l[0].Group == "" || l[0].Group != l[1].Group || l[0].Group == l[2].Group {
+		s.Errorf("got %+v, want Helm's two writes as one group", l[:3])
+	}
+	s.kubectl("label cm values -n shop tier=a")
+	s.wantOutput(exit.OK, "undo --dry-run "+s.newestChange("cm/values"), "Helm release shop/site")
+	s.kubectl("label cm routes -n shop kustomize.toolkit.fluxcd.io/name=apps kustomize.toolkit.fluxcd.io/namespace=flux-system")
+	s.kubectl("label cm routes -n shop tier=a")
+	s.wantOutput(exit.OK, "undo --dry-run "+s.newestChange("cm/routes"), "Flux")
+}
+
+const pinningPolicy = `apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata: {name: pin}
+spec:
+  reinvocationPolicy: Never
+  matchConstraints: {resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [configmaps], resourceNames: [values]}]}
+  mutations:
+  - patchType: ApplyConfiguration
+    applyConfiguration: {expression: 'Object{metadata: Object.metadata{labels: {"tier": "a", "pinned": "yes"}}}'}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata: {name: pin}
+spec: {policyName: pin}
+`
+
+func (s apiFixture) undoSkipsWhatAPolicySets() {
+	id := s.newestChange("cm/values")
+	if s.tryKubectl("", "get", "mutatingadmissionpolicies") != nil {
+		return // before Kubernetes 1.36
+	}
+	s.apply(pinningPolicy)
+	s.eventually(func() error {
+		s.kubectl("annotate cm values -n shop --overwrite tried=" + time.Now().Format(time.RFC3339Nano))
+		if s.field("/api/v1/namespaces/shop/configmaps/values", "metadata labels pinned") == absent {
+			return errors.New("the policy is not in effect")
+		}
+		return nil
+	})
+	s.wantOutput(exit.Findings, "undo --yes "+id, "sets metadata.labels.tier again", "!Done and verified")
 }
 
 func (s apiFixture) undoesNamespaces() {

@@ -159,7 +159,8 @@ func TestIntegrationRepairUndoesChanges(t *testing.T) {
 	if d, p, _ := a.repair(withPods().DNSCrashes()); p.ID != "" || len(d.Outages[0].Changes) > 0 {
 		t.Fatalf("got the suspects %+v, want none: the add-ons were only installed", d.Outages[0].Changes)
 	}
-	for _, step := range []func(){a.triesOneHypothesisAtATime, a.undoesTheProxysAddress, a.undoesWhatDNSNeeds, a.removesARejectingQuota, a.bringsAllBindingsBack} {
+	for _, step := range []func(){a.triesOneHypothesisAtATime, a.undoesTheProxysAddress, a.undoesWhatDNSNeeds, a.removesARejectingQuota,
+		a.triesADeletionOnce, a.leavesRevokedAccess, a.bringsAllBindingsBack} {
 		step()
 	}
 }
@@ -231,6 +232,25 @@ func (a addOnWorld) removesARejectingQuota() {
 	a.repair(dnsIsSilent())
 	a.want(systemCore+"resourcequotas/none", "spec", "<nil>")
 	a.want(systemCore+"resourcequotas/generous", "spec", "pods")
+}
+
+func (a addOnWorld) triesADeletionOnce() {
+	a.send(http.MethodDelete, corefilePath, "{}")
+	d, _, ran := a.repair(dnsIsSilent())
+	a.want(corefilePath, "data file", "forward")
+	a.rollBack(ran)
+	a.repair(dnsIsSilent(), cluster.Remedy{Steps: d.Repairs()[0].Repair}.Summary())
+	a.want(corefilePath, "data", "<nil>")
+}
+
+func (a addOnWorld) leavesRevokedAccess() {
+	a.send(http.MethodDelete, rbacAPI+"clusterrolebindings/ingress", "{}")
+	a.send(http.MethodDelete, rbacAPI+"clusterrolebindings/system:coredns", "{}")
+	a.repair(withPods().EachObjects(func(o *cluster.APIObjects) {
+		o.LostBindings = cluster.Is([]cluster.Binding{{Name: "system:coredns", Namespace: "kube-system", Subject: "coredns"}})
+	}))
+	a.want(rbacAPI+"clusterrolebindings/system:coredns", "roleRef name", "system:coredns")
+	a.want(rbacAPI+"clusterrolebindings/ingress", "roleRef", "<nil>")
 }
 
 func (a addOnWorld) bringsAllBindingsBack() {

@@ -27,6 +27,7 @@ const (
 	overwritesFiles   marker = volumes.OverwritesKey
 	precedesTakeover  marker = "warning.takeover"
 	omitsObjects      marker = "undelete.warning.omitted"
+	omitsBindings     marker = "warning.bindings-omitted"
 	upsetsOperators   marker = "undelete.warning.operators"
 	copiesCluster     marker = "undelete.warning.copy"
 	replacesCluster   marker = "undelete.warning.replacement"
@@ -83,7 +84,7 @@ func (p Plan) TakesOver() bool {
 // Omitted returns the warning that lists what was requested but is not in the plan. A plan
 // that has one is never reported as a full success.
 func (p Plan) Omitted() (warning i18n.Text, found bool) {
-	i := slices.IndexFunc(p.Warnings, func(t i18n.Text) bool { return markerOf(t) == omitsObjects })
+	i := slices.IndexFunc(p.Warnings, func(t i18n.Text) bool { return markerOf(t) == omitsObjects || markerOf(t) == omitsBindings })
 	if i < 0 {
 		return i18n.Text{}, false
 	}

@@ -68,7 +68,8 @@ func (r *repairer) warnOfOtherDeletions() {
 	s := r.facts.Suspects.Value
 	isOfBindings := slices.ContainsFunc(r.diag.Repairs(), func(o diagnose.Outage) bool { return o.Link.InAPI && o.Link.Name == s.Link })
 	if isOfBindings && len(s.Changes) > max(1, len(lostBindings(r.facts))) {
-		r.warnings = append(r.warnings, i18n.Textf("Other bindings were deleted too, and stay deleted, because their content is unknown. `salvor cluster changes` lists them, and `salvor undelete` restores them from a backup."))
+		r.warnings = append(r.warnings, i18n.New(omitsBindings,
+			"Other bindings were deleted too, and stay deleted, because their content is unknown. `salvor cluster changes` lists them, and `salvor undelete` restores them from a backup."))
 	}
 }
 

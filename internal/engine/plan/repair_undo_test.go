@@ -52,6 +52,8 @@ func TestBindingsThatTheUndoLacksComeFromTheirInstallers(t *testing.T) {
 		}
 		if p := mustBuild(t, w, undoOf(c.undone...)); stepsInOrder(p) != c.steps || !strings.Contains(fmt.Sprint(p.Warnings), c.warning) {
 			t.Errorf("got %s with the warnings %v; want %s and %q", stepsInOrder(p), p.Warnings, c.steps, c.warning)
+		} else if _, omits := p.Omitted(); omits != (c.undone == nil) {
+			t.Errorf("with %d objects in the undo, the plan counts as partial: %v", len(c.undone), omits)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func Undo(cfg cluster.Config, host string, r ObjectRestore, destroyed []string, 
 	if err != nil || len(destroyed) == 0 {
 		return p, err
 	}
-	amount := cluster.Unknown[int64]("the plan deletes %s with all the data in it, which no rollback brings back", strings.Join(destroyed, ", "))
+	amount := cluster.Unknown[int64]("the plan deletes %s with any data that it holds or manages, which no rollback brings back", strings.Join(destroyed, ", "))
 	p.Loss = selection.Loss{Revisions: amount, Objects: amount}
 	return p.sealed()
 }

@@ -17,9 +17,9 @@ func (a Action) Text(subject string) i18n.Text {
 		return i18n.Textf("created %s", subject)
 	case Deleted:
 		return i18n.Textf("deleted %s", subject)
-	default:
-		return i18n.Textf("changed %s", subject)
+	case Changed:
 	}
+	return i18n.Textf("changed %s", subject)
 }
 
 // Text describes the field, without its Lines.

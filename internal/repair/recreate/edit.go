@@ -46,14 +46,28 @@ func (e Edit) Managers() []any { return managersToRestore(e.To) }
 
 // On returns the edited live object, and the paths of the fields that others have changed since the plan.
 func (e Edit) On(live map[string]any) (body map[string]any, conflicts []string) {
-	from, to := copyOf(e.From), copyOf(e.To)
-	TakeManagers(from)
-	TakeManagers(to)
-	body, blocked := fielddiff.Merge(live, fielddiff.Diff(from, to))
+	body, blocked := fielddiff.Merge(live, e.fields())
 	for _, f := range blocked {
 		conflicts = append(conflicts, f.Path.String())
 	}
 	return copyOf(body), conflicts
+}
+
+func (e Edit) fields() []fielddiff.Field {
+	from, to := copyOf(e.From), copyOf(e.To)
+	TakeManagers(from)
+	TakeManagers(to)
+	return fielddiff.Diff(from, to)
+}
+
+// unchangedIn returns the paths of the edited fields that still have their old value in the result of the write.
+func (e Edit) unchangedIn(result map[string]any) (paths []string) {
+	for _, f := range e.fields() {
+		if f.Fits(result) {
+			paths = append(paths, f.Path.String())
+		}
+	}
+	return paths
 }
 
 // AsNew returns a copy of an object that can be created after the original is gone.
@@ -91,7 +105,10 @@ func (t *dryRun) tryEdit(ctx context.Context, o Object) (Tried, error) {
 	body, _ := e.On(e.From)
 	drop(body, "metadata", "resourceVersion") // its status may have changed since
 	options := client.WriteOptions{Manager: t.Manager, Dry: true}
-	err := t.replaceLatest(ctx, o.Ref, body, options)
+	after, err := t.replaceLatest(ctx, o.Ref, body, options)
+	if paths := e.unchangedIn(after); err == nil && len(paths) > 0 {
+		return refused(i18n.Textf("an admission webhook or policy sets %s again: change that first", strings.Join(paths, ", "))), nil
+	}
 	for !isImmutable(err) {
 		fields := DropAllocated(body, err)
 		if len(fields) == 0 {
@@ -99,7 +116,7 @@ func (t *dryRun) tryEdit(ctx context.Context, o Object) (Tried, error) {
 			return interpret(out, err, true)
 		}
 		out.Notes = append(out.Notes, takenNote(strings.Join(slices.Compact(fields), ", ")))
-		err = t.replaceLatest(ctx, o.Ref, body, options)
+		_, err = t.replaceLatest(ctx, o.Ref, body, options)
 	}
 	if o.HoldsData() {
 		return interpret(out, err, true)
@@ -116,18 +133,18 @@ func (t *dryRun) tryEdit(ctx context.Context, o Object) (Tried, error) {
 }
 
 // replaceLatest replaces whatever version the object has. Custom resources need an explicit resourceVersion.
-func (t *dryRun) replaceLatest(ctx context.Context, r Ref, body map[string]any, options client.WriteOptions) (err error) {
+func (t *dryRun) replaceLatest(ctx context.Context, r Ref, body map[string]any, options client.WriteOptions) (after map[string]any, err error) {
 	for range 5 {
 		var live map[string]any
 		if live, _, err = t.Live(ctx, r); err != nil {
-			return err
+			return nil, err
 		}
 		_, edit.Map(body, "metadata")["resourceVersion"] = Identity(live)
-		if _, _, err = t.Replace(ctx, r.Path(), body, options); !client.HasStatus(err, http.StatusConflict) {
+		if after, _, err = t.Replace(ctx, r.Path(), body, options); !client.HasStatus(err, http.StatusConflict) {
 			break
 		}
 	}
-	return err
+	return after, err
 }
 
 // isImmutable reports whether the API server has rejected an update because a field cannot be changed.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/observe/workloads"
@@ -35,24 +36,26 @@ type finder struct {
 	former []recreate.Object
 	// list returns the live objects of a collection. After a failure it returns none.
 	list func(recreate.Ref) []recreate.Object
+	err  error
 }
 
-func findDependencies(ctx context.Context, cfg cluster.Config, api *rpc.Host, q Question, all []changes.Change) (_ *dependencies, err error) {
-	f := finder{dependencies: dependencies{users: map[recreate.Need][]recreate.Ref{}, rejects: map[recreate.Need]bool{}, errors: []string{q.Link.Why.String()}}}
+// newFinder returns a finder that has the dependencies of the link in a question.
+func newFinder(ctx context.Context, cfg cluster.Config, api *rpc.Host, q Question, all []changes.Change) *finder {
+	f := &finder{dependencies: dependencies{users: map[recreate.Need][]recreate.Ref{}, rejects: map[recreate.Need]bool{}, errors: []string{q.Link.Why.String()}}}
 	for _, c := range all {
 		f.former = append(f.former, c.Versions()...)
 	}
 	lists := map[recreate.Ref][]recreate.Object{}
 	f.list = func(r recreate.Ref) []recreate.Object {
-		if _, known := lists[r]; !known && err == nil {
-			lists[r], err = listObjects(ctx, cfg, api, r)
+		if _, known := lists[r]; !known && f.err == nil {
+			lists[r], f.err = listObjects(ctx, cfg, api, r)
 		}
 		return lists[r]
 	}
 	if len(all) > 0 {
 		f.addLink(q)
 	}
-	return &f.dependencies, err
+	return f
 }
 
 // listObjects returns a collection, or the object that r names.
@@ -189,9 +192,12 @@ func (f *finder) addService(namespace, name string) {
 }
 
 func selects(service, workload recreate.Object) bool {
-	selector := edit.Map(service.Body, "spec", "selector")
+	return hasLabels(edit.Map(workload.Body, "spec", "template"), edit.Map(service.Body, "spec", "selector"))
+}
+
+func hasLabels(pod, selector map[string]any) bool {
 	for key := range selector {
-		if edit.Text(workload.Body, "spec", "template", "metadata", "labels", key) != edit.Text(selector, key) {
+		if edit.Text(pod, "metadata", "labels", key) != edit.Text(selector, key) {
 			return false
 		}
 	}
@@ -213,10 +219,27 @@ func (f *finder) addWorkload(r recreate.Ref) {
 		f.addPermissions(account, r)
 	}
 	for _, e := range f.list(collection("", "Event", r.Namespace)) {
-		if name := edit.Text(e.Body, "involvedObject", "name"); name == r.Name || strings.HasPrefix(name, r.Name+"-") {
+		if isCurrentEventOf(e, r, time.Now()) {
 			f.addRejecting(r, edit.Text(e.Body, "message"))
 		}
 	}
+}
+
+// eventRepeats is more than the longest pause of a controller between two attempts to create a pod.
+const eventRepeats = 20 * time.Minute
+
+func isCurrentEventOf(event recreate.Object, workload recreate.Ref, now time.Time) bool {
+	kind, name := edit.Text(event.Body, "involvedObject", "kind"), edit.Text(event.Body, "involvedObject", "name")
+	if kind == "ReplicaSet" { // it is named after its Deployment and a hash
+		kind, name = "Deployment", name[:max(0, strings.LastIndex(name, "-"))]
+	}
+	return kind == workload.Kind && name == workload.Name && now.Sub(timeOf(event.Body, "lastTimestamp")) < eventRepeats
+}
+
+// timeOf returns the zero time for a field that is absent.
+func timeOf(v any, path ...string) time.Time {
+	at, _ := time.Parse(time.RFC3339, edit.Text(v, path...))
+	return at
 }
 
 // addPermissions adds the bindings of a user or a service account, and their roles.

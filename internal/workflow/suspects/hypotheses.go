@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
@@ -24,8 +26,16 @@ func (h hypothesis) has(c changes.Change) bool {
 	return slices.ContainsFunc(h.changes, func(own changes.Change) bool { return own.ID == c.ID })
 }
 
-// text describes the undo. It also tells the hypotheses apart.
+// text describes the undo. It also tells the hypotheses apart. It does not have the IDs of deletions, because the
+// rollback of their undo deletes the objects again.
 func (h hypothesis) text() i18n.Text {
+	if !slices.ContainsFunc(h.changes, func(c changes.Change) bool { return c.Action != changes.Deleted }) {
+		first := slices.MinFunc(h.changes, func(a, b changes.Change) int { return cmp.Compare(a.Object.String(), b.Object.String()) })
+		if len(h.changes) == 1 {
+			return i18n.Textf("bring the deleted %s back", first.Object.String())
+		}
+		return i18n.Textf("bring %d deleted objects back, %s among them", len(h.changes), first.Object.String())
+	}
 	first := h.changes[0]
 	if len(h.changes) == 1 {
 		return i18n.Textf("undo the change %s to %s", first.ID, first.Object.String())
@@ -35,12 +45,12 @@ func (h hypothesis) text() i18n.Text {
 
 // hypotheses groups the changes to the dependencies by command. Those that an error points at come first, and
 // otherwise the newest. list is newest first. If asOne is true, all of them are known to be at fault.
-func (d *dependencies) hypotheses(list []changes.Change, asOne bool) (all []hypothesis) {
+func (f *finder) hypotheses(list []changes.Change, asOne bool) (all []hypothesis) {
 	index, deleted := map[string]int{}, map[recreate.Need]bool{}
 	for _, c := range list {
 		id := c.Object.ID()
 		isEarlierDeletion := c.Action == changes.Deleted && deleted[id]
-		if deleted[id] = deleted[id] || c.Action == changes.Deleted; isEarlierDeletion || !d.canBreak(c) {
+		if deleted[id] = deleted[id] || c.Action == changes.Deleted; isEarlierDeletion || !f.canBreak(c) {
 			continue
 		}
 		key := cmp.Or(c.Group, c.ID)
@@ -51,11 +61,11 @@ func (d *dependencies) hypotheses(list []changes.Change, asOne bool) (all []hypo
 			index[key], all = len(all), append(all, hypothesis{})
 		}
 		h := &all[index[key]]
-		h.changes, h.workloads = append(h.changes, c), append(h.workloads, d.users[id]...)
-		h.isBlamed = h.isBlamed || d.rejects[id] || d.isInErrors(c)
+		h.changes, h.workloads = append(h.changes, c), append(h.workloads, f.users[id]...)
+		h.isBlamed = h.isBlamed || f.rejects[id] || f.isInErrors(c)
 	}
 	for i := range all {
-		all[i].addDeletedAlong(list)
+		f.addDeletedAlong(&all[i], list)
 	}
 	rank := func(h hypothesis) int { return slices.Index([]bool{h.isBlamed, true}, true) }
 	slices.SortStableFunc(all, func(a, b hypothesis) int { return rank(a) - rank(b) })
@@ -81,19 +91,64 @@ func (d *dependencies) canBreak(c changes.Change) bool {
 
 // addDeletedAlong adds what `kubectl delete --all`, or the deletion of a namespace, has taken with a dependency.
 // It leaves out the objects that have been created again.
-func (h *hypothesis) addDeletedAlong(list []changes.Change) {
+func (f *finder) addDeletedAlong(h *hypothesis, list []changes.Change) {
 	own, seen := slices.Clone(h.changes), map[recreate.Need]bool{}
 	for _, c := range list {
 		takesAlong := func(x changes.Change) bool {
 			sameCollection := x.Object.Resource == c.Object.Resource && x.Object.Namespace == c.Object.Namespace && x.Object.Kind != "Namespace"
 			isItsNamespace := x.Object.Kind == "Namespace" && x.Object.Name == c.Object.Namespace
-			return x.Action == changes.Deleted && x.Group == c.Group && (sameCollection || isItsNamespace)
+			return x.Action == changes.Deleted && x.Group == c.Group && (isItsNamespace || sameCollection && !f.skipsAny(x, c))
 		}
 		if c.Action == changes.Deleted && c.Group != "" && !seen[c.Object.ID()] && slices.ContainsFunc(own, takesAlong) && !h.has(c) {
 			h.changes = append(h.changes, c)
 		}
 		seen[c.Object.ID()] = true
 	}
+}
+
+// skipsAny reports whether two deletions in one collection have passed over another object. `kubectl delete --all` goes
+// by name, so they were then chosen one by one, and one of them may have revoked access on purpose.
+func (f *finder) skipsAny(a, b changes.Change) bool {
+	var existed time.Time
+	for _, o := range slices.Concat(f.formerOf(a.Object), f.formerOf(b.Object)) {
+		if created := timeOf(o.Body, "metadata", "creationTimestamp"); created.After(existed) {
+			existed = created
+		}
+	}
+	all := a.Object
+	all.Name = ""
+	return slices.ContainsFunc(f.list(all), func(o recreate.Object) bool {
+		hasSurvived := !recreate.Terminating(o.Body) && !timeOf(o.Body, "metadata", "creationTimestamp").After(existed)
+		return hasSurvived && o.Name < max(a.Object.Name, b.Object.Name)
+	})
+}
+
+// provenAfter is how long a pod must have been ready with a change to speak for it.
+const provenAfter = time.Hour
+
+// isLikely reports whether a hypothesis is worth an undo. Without an error that points at it, the link must not have
+// worked with it. Otherwise the restart that follows the undo could cure the link, and a good change would stay undone.
+func (f *finder) isLikely(h hypothesis, worksElsewhere bool, now time.Time) bool {
+	return h.isBlamed || !worksElsewhere && !slices.ContainsFunc(h.workloads, func(w recreate.Ref) bool {
+		return f.hasReadyPod(w, h.changes[0].At, now.Add(-provenAfter))
+	})
+}
+
+// hasReadyPod reports whether a pod of a workload was started after one time, and has been ready since before another.
+func (f *finder) hasReadyPod(workload recreate.Ref, startedAfter, readyBefore time.Time) bool {
+	if !startedAfter.Before(readyBefore) {
+		return false
+	}
+	for _, w := range f.list(workload) {
+		for _, pod := range f.list(collection("", "Pod", w.Namespace)) {
+			ready := edit.Get(pod.Body, "status", "conditions", "type=Ready")
+			if hasLabels(pod.Body, edit.Map(w.Body, "spec", "selector", "matchLabels")) && timeOf(pod.Body, "status", "startTime").After(startedAfter) &&
+				edit.Text(ready, "status") == "True" && timeOf(ready, "lastTransitionTime").Before(readyBefore) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // isInErrors reports whether an error has a word that a change has added, or the name of what it has deleted.

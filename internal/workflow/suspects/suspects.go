@@ -29,6 +29,10 @@ type Question struct {
 	Link  chain.Link
 	// MayUndo is false if the changes are only to be listed.
 	MayUndo bool
+	// WorksElsewhere is true if the link works on some node, although they all share its objects.
+	WorksElsewhere bool
+	// Thorough also reads the shipped log if a member's writes have no suspect, but do not cover the whole period.
+	Thorough bool
 	// Case is the name of the case that would make the undo.
 	Case string
 }
@@ -66,14 +70,15 @@ func (q Question) search(ctx context.Context, fleet *rpc.Fleet, api *rpc.Host, f
 	if err != nil {
 		return Result{}, err
 	}
-	needed, err := findDependencies(ctx, fleet.Config, api, q, l.Changes)
-	if err != nil {
-		return Result{}, err
+	f := newFinder(ctx, fleet.Config, api, q, l.Changes)
+	r, all := Result{Suspects: cluster.Suspects{Link: q.Link.Name}}, f.hypotheses(l.Changes, q.Link.InAPI)
+	likely := slices.DeleteFunc(slices.Clone(all), func(h hypothesis) bool { return !q.Link.InAPI && !f.isLikely(h, q.WorksElsewhere, time.Now()) })
+	if f.err != nil {
+		return Result{}, f.err
 	}
-	r, all := Result{Suspects: cluster.Suspects{Link: q.Link.Name}}, needed.hypotheses(l.Changes, q.Link.InAPI)
 	var chosen hypothesis
 	if q.MayUndo {
-		if chosen, r.Preview, err = q.firstToTry(ctx, fleet, l.Changes, all); err != nil {
+		if chosen, r.Preview, err = q.firstToTry(ctx, fleet, l.Changes, likely); err != nil {
 			return Result{}, err
 		}
 	}
@@ -88,7 +93,7 @@ func (q Question) search(ctx context.Context, fleet *rpc.Fleet, api *rpc.Host, f
 		r.Changes = append(r.Changes, c.Outline())
 	}
 	lacksContent := slices.ContainsFunc(shown, func(c changes.Change) bool { return !c.Unknown.IsZero() })
-	r.mayLackSome = q.MayUndo && (lacksContent || r.Undo.IsZero() && len(l.Gaps(time.Now())) > 0)
+	r.mayLackSome = q.MayUndo && (lacksContent || q.Thorough && r.Undo.IsZero() && len(l.Gaps(time.Now())) > 0)
 	return r, nil
 }
 

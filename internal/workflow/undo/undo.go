@@ -64,10 +64,11 @@ type Outcome struct {
 	content map[string]any
 }
 
-// destroysData reports whether the object is deleted with data that no rollback brings back.
+// destroysData reports whether the object is deleted with data that no rollback brings back. The operator of a
+// custom resource may delete the volumes and databases that it manages.
 func (o Outcome) destroysData() bool {
 	ownsClaims := edit.Text(recreate.EditOf(o.content).From, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted") == "Delete"
-	return (o.Change == recreate.Removed || o.Change == recreate.Recreated) && (o.Object.HoldsData() || ownsClaims)
+	return (o.Change == recreate.Removed || o.Change == recreate.Recreated) && (o.Object.HoldsData() || o.Object.Custom() || ownsClaims)
 }
 
 // target is an object with its current and its wanted content. Either is nil if it does not exist.
@@ -227,6 +228,8 @@ func (p Preview) restore(staged contents.File) (r plan.ObjectRestore, destroyed 
 			destroyed = append(destroyed, o.Object.String())
 		} else if o.Change.IsEdit() {
 			r.Overwritten++
+		} else if recreate.NeedsPause(recreate.Object{Ref: o.Object, Body: o.content}) {
+			r.Paused++
 		}
 	}
 	for _, o := range p.Skipped {

@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
-// AllPresent reports whether all objects exist, and those that existed before have been changed.
+// AllPresent reports whether all objects exist, those that existed before have been changed, and the removed ones are gone.
 func AllPresent(ctx context.Context, c *client.Client, w recreate.Work) (bool, error) {
 	log, err := readWriteLog(w.Aside)
 	if err != nil || !log.begun {
@@ -22,15 +22,13 @@ func AllPresent(ctx context.Context, c *client.Client, w recreate.Work) (bool, e
 		if isUnfinished && i.Custom() && !log.has(i.Ref) {
 			return false, nil // it may exist without its status
 		}
-		if i.Change == recreate.Removed && log.has(i.Ref) {
-			continue
-		}
 		isWritten := i.Change == recreate.Created || log.has(i.Ref)
-		if isWritten && listed[resourcePath(i)][strings.TrimPrefix(i.Namespace+"/"+i.Name, "/")] {
+		mustExist := i.Change != recreate.Removed
+		if mustExist && isWritten && listed[resourcePath(i)][strings.TrimPrefix(i.Namespace+"/"+i.Name, "/")] {
 			continue
 		}
 		live, there, err := c.Object(ctx, i.Path())
-		if err != nil || !there {
+		if err != nil || there != mustExist {
 			return false, err
 		}
 		if !isWritten && !recreate.Wrote(live, w.Manager) {
