@@ -85,8 +85,13 @@ func ExhaustedRange(message string) (first, last netip.Addr) {
 // HasLostSnapshots reports whether containerd's snapshotter lacks layers that its metadata lists.
 func HasLostSnapshots(message string) bool { return lostSnapshot.MatchString(message) }
 
+// lastWords is the number of lines in which a program that exits says why.
+const lastWords = 5
+
+var complaint = regexp.MustCompile(`(?i)error|fail|invalid|unknown|cannot|unable`)
+
 // LastPodError returns the error that a container's log ends with. The log is as the API serves it with timestamps.
-// If the container has exited, any last line will do.
+// If the container has exited, it falls back to one of the last lines.
 func LastPodError(log string, exited bool, now time.Time) string {
 	lines := strings.Split(strings.TrimSpace(log), "\n")
 	for i := len(lines) - 1; i >= 0; i-- {
@@ -97,8 +102,15 @@ func LastPodError(log string, exited bool, now time.Time) string {
 			return shorten(text)
 		}
 	}
+	// The last line need not be the reason, because the runtime reads stdout and stderr in any order.
+	last := lines[len(lines)-1]
+	for _, line := range lines[max(0, len(lines)-lastWords):] {
+		if complaint.MatchString(line) {
+			last = line
+		}
+	}
 	// A line without a time is the kubelet's, which says that the log is gone.
-	if stamp, message, _ := strings.Cut(lines[len(lines)-1], " "); exited && !timeOf(stamp).IsZero() {
+	if stamp, message, _ := strings.Cut(last, " "); exited && !timeOf(stamp).IsZero() {
 		return shorten(message)
 	}
 	return ""

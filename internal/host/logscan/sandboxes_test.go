@@ -32,6 +32,7 @@ func TestLastPodError(t *testing.T) {
 		want   string
 	}{
 		{at + "Corefile:13 - Unknown directive 'proxy'\n", true, now, "Corefile:13 - Unknown directive 'proxy'"},
+		{at + "Corefile:13 - Unknown directive 'proxy'\n" + at + "maxprocs: Leaving GOMAXPROCS=2\n", true, now, "Corefile:13 - Unknown directive 'proxy'"},
 		{"unable to retrieve container logs for containerd://fdd57be8", true, now, ""},
 		{at + "CoreDNS-1.12.0\n", false, now, ""},
 		{at + "[ERROR] plugin/errors: 2 1.2. HINFO: read udp: i/o timeout\n", false, now, ""},
