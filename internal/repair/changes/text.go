@@ -14,7 +14,7 @@ func (c Change) Text() i18n.Text { return c.Action.Text(c.Object.String()) }
 func (a Action) Text(subject string) i18n.Text {
 	switch a {
 	case Created:
-		return i18n.Textf("created %s", subject)
+		return i18n.New("change.created", "created %s", subject)
 	case Deleted:
 		return i18n.Textf("deleted %s", subject)
 	case Changed:
