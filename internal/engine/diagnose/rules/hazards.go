@@ -36,7 +36,7 @@ func dataToRestore(v view.Cluster) *restoreData {
 	}
 	c, chosen := selection.Recommended(v)
 	if db, h := selection.ContentsOf(v, c); chosen && c.Kind != selection.FromDisks && h.OK {
-		return &restoreData{c.ID, h.Value, db, c.Reached()}
+		return &restoreData{c.Name(), h.Value, db, c.Reached()}
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func HazardTexts(v view.Cluster, c selection.Candidate) (texts []i18n.Text, unkn
 		if !fitsLayout(v, r) {
 			continue
 		}
-		for _, s := range r.hazard(v, restoreData{c.ID, h.Value, db, c.Revision.Value}) {
+		for _, s := range r.hazard(v, restoreData{c.Name(), h.Value, db, c.Revision.Value}) {
 			texts = append(texts, r.describe(s))
 		}
 	}
