@@ -8,7 +8,6 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -89,19 +88,32 @@ func testViewsOfAVault(t *testing.T) {
 	s.checkSource(v, d)
 	v.deny(t, "source", s.load().Plan.Source.ID) // the path of the fetched copy
 	v.checkEvents(t, s.load(), d)
+	s.checkReplayedLoss(v, d)
+}
 
-	acks := readAcks(t, s.path("cluster", "ledger.jsonl"))
+// checkReplayedLoss checks that the loss is unknown until the log is replayed, and then has one figure. That is a
+// lower bound, because Salvor may not have seen the last writes.
+func (s *fixture) checkReplayedLoss(v views, d diagnose.Diagnosis) {
+	c, acks := s.load(), readAcks(s.t, s.path("cluster", "ledger.jsonl"))
 	highest := slices.MaxFunc(acks, func(a, b ack) int { return cmp.Compare(a.Revision, b.Revision) }).Revision
-	lost := int(max(0, highest-s.load().Plan.Source.Revision.Value))
-	if lost > 0 {
-		v.deny(t, "loss", "Nothing is lost")
-	}
-	for name, text := range v {
-		for _, figure := range regexp.MustCompile(`at least (\d+) revision`).FindAllStringSubmatch(words(text), -1) {
-			if n, _ := strconv.Atoi(figure[1]); n > lost {
-				t.Errorf("the %s says %q, but the ledger has %d", name, figure[0], lost)
-			}
+	for _, source := range slices.Concat(d.Candidates, c.Diagnosis.Candidates) {
+		if said, lost := source.Loss.Revisions.Value, max(0, highest-source.Revision.Value); said > lost {
+			s.t.Errorf("%s is said to lose at least %d revisions, but the ledger has %d", source.Name(), said, lost)
 		}
+	}
+	if highest > c.Plan.Source.Revision.Value {
+		v.deny(s.t, "loss", "Nothing is lost")
+	}
+
+	v.agree(s.t, "loss", "intact · loss unknown", "diagnosis", "cluster page")
+	v.agree(s.t, "loss", "The amount of data lost is unknown", "cluster page")
+	figure := "No data loss was detected, but it cannot be ruled out"
+	if said := c.Plan.Loss.Revisions.Value; said > 0 {
+		figure = fmt.Sprintf("LOSS: at least %d revision", said)
+	}
+	v.agree(s.t, "loss", figure, "plan", "case page", "report", "console's report")
+	if lost := max(0, highest-c.Plan.Source.Revision.Value); c.Plan.Loss.Revisions.Value > lost {
+		s.t.Errorf("the plan says %q, but the ledger has %d", figure, lost)
 	}
 }
 
@@ -224,7 +236,7 @@ func (s *fixture) checkOutage(v views) {
 	repair := slices.IndexFunc(c.Journal, func(e casefile.Entry) bool {
 		return e.Step.Kind() == action.KindStartMember || e.Step.Kind() == action.KindDisarmAlarm
 	})
-	outage := regexp.MustCompile(`The outage lasted at least (.+?), from .+? to ([\d-]+ [\d:]+)`).FindStringSubmatch(v["report"])
+	outage := regexp.MustCompile(`The outage lasted at least (.+?), from ([\d-]+ [\d:]+) UTC to ([\d-]+ [\d:]+)`).FindStringSubmatch(v["report"])
 	if wasDown := resumed.After(c.Journal[repair].At); (outage != nil) != wasDown {
 		s.t.Fatalf("the report has the outage %q, but writes paused from %s to %s", outage, paused, resumed)
 	} else if !wasDown {
@@ -237,7 +249,30 @@ func (s *fixture) checkOutage(v views) {
 	if pause := resumed.Sub(paused); length.Truncate(time.Second) > pause.Round(time.Second) {
 		s.t.Errorf("the outage is said to have lasted at least %s, but writes paused for %s", length, pause)
 	}
-	if began := c.Journal[repair].At.UTC().Format(time.DateTime); outage[2] < began {
-		s.t.Errorf("the outage ends at %s, but step %s began at %s", outage[2], c.Journal[repair].Step, began)
+	if want := c.Diagnosis.At.UTC().Format(time.DateTime); outage[2] != want {
+		s.t.Errorf("the outage begins at %s, but was first seen at %s", outage[2], want)
 	}
+	decisive := decisiveRepair(c)
+	if began := decisive.Started.UTC().Format(time.DateTime); outage[3] < began {
+		s.t.Errorf("the outage ends at %s, but step %s began at %s", outage[3], decisive.Step, began)
+	}
+	if resumed.Before(decisive.Started) {
+		s.t.Errorf("writes resumed at %s, before step %s began at %s", resumed, decisive.Step, decisive.Started)
+	}
+	const rounding = time.Second / 2
+	if seen := decisive.Started.Sub(c.Diagnosis.At); length+rounding < seen {
+		s.t.Errorf("the outage is said to have lasted at least %s, but the ledger has no write for %s after the diagnosis", length, seen)
+	}
+}
+
+// decisiveRepair returns the step before which the three members of a demo cannot accept a write.
+func decisiveRepair(c casefile.Case) report.Attempt {
+	repairs := slices.DeleteFunc(report.Report(c, report.Options{}).Runs[0].Attempts, func(a report.Attempt) bool {
+		return a.Result != report.ResultDone || a.Step.Kind() != action.KindStartMember && a.Step.Kind() != action.KindDisarmAlarm
+	})
+	slices.SortFunc(repairs, func(a, b report.Attempt) int { return a.Started.Compare(b.Started) })
+	if c.Plan.ServesFirst() {
+		return repairs[0]
+	}
+	return repairs[max(0, len(repairs)-2)] // a quorum does not need the last member
 }
