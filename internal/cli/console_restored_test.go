@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -24,11 +25,17 @@ func TestIntegrationConsoleDeletedAfterARestore(t *testing.T) {
 	elsewhere := s.restorable()
 	s.salvor(exit.OK, "vault", "init")
 	s.salvor(exit.Findings, "backup") // there are no manifests
+	for i := range 105 {
+		s.post(fmt.Sprintf("- /api/v1/namespaces/shop/secrets: {metadata: {name: spare-%d}}", i))
+	}
+	s.send(http.MethodDelete, "/api/v1/namespaces/shop/secrets", nil)
 	s.send(http.MethodDelete, "/api/v1/namespaces/shop/configmaps", nil)
 
 	p := deletedPages{startConsole(t, faults{}, "--config", s.at("salvor.yaml"), "--cases", s.at("cases")), s}
 	p.visit("deleted")
 	p.want("#results", "settings", "Gone")
+	p.searchLongList("spare", 105)
+	p.visit("deleted")
 	p.Click("#newest-backup")
 	p.WaitForText("in this backup but not in the cluster")
 	p.want("#results", "settings", "Gone")
@@ -43,6 +50,22 @@ func TestIntegrationConsoleDeletedAfterARestore(t *testing.T) {
 	p.visit("deleted")
 	p.WaitFor("#summary")
 	p.want("#main", "!Gone")
+}
+
+// searchLongList checks that a search scrolls to its results, and that "Show more" adds the rest of them.
+func (p deletedPages) searchLongList(query string, total int) {
+	wantRows := func(n int) {
+		p.WaitFor(fmt.Sprintf("#results:target tbody tr:nth-child(%d):last-child", n))
+		wait.For(p.t, "the page to scroll to the results", func() bool {
+			return p.Eval(`scrollY > 0 && document.querySelector("#results").getBoundingClientRect().top < innerHeight / 2`) == true
+		})
+	}
+	p.Type("#search [name=q]", query)
+	p.Click("#search button")
+	wantRows(100)
+	p.Click("#results .deleted-more")
+	wantRows(total)
+	p.want("#results", "!Show more", "!settings")
 }
 
 // restorable lets Salvor restart the fixture's etcd. It returns a fixture whose configuration lacks the API

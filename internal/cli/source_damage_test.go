@@ -109,6 +109,14 @@ func TestSalvageDoesNotBlameTheDataForItsOutput(t *testing.T) {
 	}
 }
 
+func TestIntegrationSalvageOnAFullDisk(t *testing.T) {
+	r, disk := newEtcdFiles(t), t.TempDir()
+	mountSmallDisk(t, disk, "4k")
+	if code, _, stderr := r.run("salvage", "etcd", "--to", disk+"/s.db"); code != exit.Error || !strings.Contains(stderr, "free up space") || strings.Contains(stderr, "no intact db") {
+		t.Errorf("exit code %d, want only the lack of space:\n%s", code, stderr)
+	}
+}
+
 func TestCheckDoesNotCallAnUnknownFormDamaged(t *testing.T) {
 	r := newEtcdFiles(t)
 	r.write("backup.br", bytes.Repeat([]byte("\x1b\x01\x02"), 9999))

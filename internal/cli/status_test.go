@@ -2,6 +2,7 @@ package cli
 
 import (
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/workflow/protect"
 	"github.com/salvor-project/salvor/internal/workflow/status"
 )
 
@@ -51,6 +53,17 @@ func TestIntegrationStatus(t *testing.T) {
 	check(t, err)
 	generated.must(exit.Findings, "status", "--budget", "2m").wantStdout(t, "not known to be safe", "at least 1 copy", "current", "Next: salvor vault get --salvor-yaml")
 	generated.must(exit.OK, "vault", "get", "--salvor-yaml", generated.path("original.yaml"))
+
+	// The other commands on the sheet need no salvor.yaml either. The recovery's case has kept what it discovered.
+	sheet := strings.NewReplacer("\\\n", "", "--identity KEY", "--identity "+s.path("copy.txt")).Replace(protect.Sheet(cfg, "salvor.yaml").String())
+	onSheet := func(label string) []string {
+		return strings.Fields(regexp.MustCompile(label + `: +salvor (.+)`).FindStringSubmatch(sheet)[1])
+	}
+	s.runWithoutConfig(exit.OK, onSheet("To test a copy")...)
+	kept := generated.path("cases", "20270101-000000-demo")
+	check(t, os.MkdirAll(kept, 0o700))
+	check(t, os.Rename(generated.path("salvor.yaml"), kept+"/salvor.yaml"))
+	s.runWithoutConfig(exit.OK, append(onSheet("After the recovery"), "--cases", generated.path("cases"))...).wantStdout(t, "Nothing is suspended")
 
 	check(t, os.Rename(s.path("disk2"), s.path("unmounted")))
 	shows(exit.Findings, "not known to be safe", "old; unknown on disk2", "behind; unknown on disk2")

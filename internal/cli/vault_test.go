@@ -248,6 +248,9 @@ func TestIntegrationVaultUnmounted(t *testing.T) {
 	check(t, os.Rename(k.path("disk2"), k.path("away")))
 	check(t, os.Mkdir(k.path("disk2"), 0o700))
 	check(t, os.Mkdir(k.path("cases"), 0o700))
+	audit := views{"audit": k.must(exit.Findings, "cluster", "audit").out}
+	audit.agree(t, "backups", "It is unknown whether there is a recent backup", "audit")
+	audit.deny(t, "backups", "There are no backups")
 	if e := k.must(exit.Findings, "backup"); !strings.Contains(e.out, "NO COPY            disk2: target disk2: README.txt not found") {
 		t.Errorf("the output does not report that disk2 is not mounted:\n%s", e.out)
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
 // TestVerdictStatesTheLoss checks that the terminal does not refer to a section that only the report has.
@@ -30,5 +32,16 @@ func TestVerdictStatesTheLoss(t *testing.T) {
 		if want += "\n  " + dir.Path("report.md") + "\n"; !strings.HasSuffix(out.String(), want) {
 			t.Errorf("got %q, want it to end in %q", out.String(), want)
 		}
+	}
+}
+
+func TestRenewalSaysHowToCopyTheKubeconfig(t *testing.T) {
+	p := plan.Plan{Task: plan.TaskCertificates, Steps: plan.OneAfterAnother("cp-1", action.RenewCertificates{Files: []certs.Renewal{{Path: "/admin.conf"}}})}
+	p.Config.Hosts = []cluster.Host{{Name: "cp-1", Via: cluster.ViaSSH, Address: "root@cp-1"}}
+	p.Config.Kubernetes.Nodes = []cluster.Node{{Host: "cp-1", Kubeconfig: "/admin.conf"}}
+	var out strings.Builder
+	err := ShowRenewalFollowUp(&console.UI{Out: &out, Lang: "en", Format: "text"}, p)
+	if want := "To copy it, run: scp root@cp-1:/admin.conf ~/.kube/config\n"; err != nil || !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got %q, %v, want it to end in %q", out.String(), err, want)
 	}
 }

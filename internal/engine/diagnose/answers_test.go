@@ -1,6 +1,7 @@
 package diagnose_test
 
 import (
+	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
@@ -24,7 +25,9 @@ func TestAnswersChangeOnlyOnPurpose(t *testing.T) {
 	var got []string
 	for _, x := range worlds(t) {
 		name, _, _ := strings.Cut(x.name, "/") // a new fixture renumbers the others
-		got = append(got, name+": "+answer(diagnose.Diagnose(x.build().Facts), x.code))
+		d := diagnose.Diagnose(x.build().Facts)
+		got = append(got, name+": "+answer(d, x.code))
+		checkNoEventIsInvented(t, x.name, d)
 	}
 	slices.Sort(got)
 	if *update {
@@ -38,6 +41,20 @@ func TestAnswersChangeOnlyOnPurpose(t *testing.T) {
 	}
 	if diff := cmp.Diff(string(want), strings.Join(got, "\n")); diff != "" {
 		t.Errorf("if this change is intended, run: go test ./internal/engine/diagnose -run TestAnswers -update\n%s", diff)
+	}
+}
+
+// checkNoEventIsInvented checks that a diagnosis names none of the events that its facts cannot tell apart, and
+// does not repeat itself.
+func checkNoEventIsInvented(t *testing.T, name string, d diagnose.Diagnosis) {
+	text, err := json.Marshal(d)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, phrase := range []string{"its old token", "bootstrapped again", "entries between them", "has no db: the data dir has no db"} {
+		if strings.Contains(string(text), phrase) {
+			t.Errorf("%s: the diagnosis says %q, want only what was observed", name, phrase)
+		}
 	}
 }
 

@@ -151,3 +151,15 @@ func TestForbiddenActionsSayWhy(t *testing.T) {
 		}
 	}
 }
+
+// A witness or a snapshot may have its revision from either cluster.
+func TestEachClusterHasItsOwnRevision(t *testing.T) {
+	w := stories.Serving().Witness(5000)
+	stories.OwnCluster(w, "m3")
+	setPosition(w, "m3", 100, 3, 5000)
+	f, _ := find(diagnose.Diagnose(w.Facts), rules.ClusterIDMismatch)
+	const want = "[m3: cluster c2, members 1, revision 5000 the others: cluster c1, members 3, revision 90]"
+	if got := fmt.Sprint(f.Evidence); got != want {
+		t.Errorf("got the evidence %s, want %s", got, want)
+	}
+}

@@ -145,3 +145,14 @@ func TestSnapshotOfUnnamedMembersIsKnownByTheOldAddress(t *testing.T) {
 		t.Errorf("got %q, want the snapshot", c.ID)
 	}
 }
+
+// The facts do not show whether the host's name has changed.
+func TestNodeNameDiffersFromHostName(t *testing.T) {
+	w := stories.HealthyControlPlane().WithPrograms()
+	w.Facts.Hosts[1].Reached.Value.Hostname = "cp-2"
+	w.Node("m2").AddressUse = cluster.Is(cluster.AddressFacts{NodeName: "m2"})
+	const want = "the host is named cp-2, but the kubelet's certificate is for the node m2"
+	if got := diagnose.Diagnose(w.Facts).Outages; len(got) != 1 || got[0].Link.Why.String() != want {
+		t.Errorf("got the outages %+v, want one that says %q", got, want)
+	}
+}

@@ -53,14 +53,15 @@ func TestEvaluate(t *testing.T) {
 		lacks, newest, proven string
 		ok                    bool
 	}{
-		"all is well":     {[]catalog.Entry{at(10*time.Minute, disk, bucket, tape)}, places(), retention.ThreeTwoOne(), "", "", "", true},
-		"nothing there":   {nil, places(), retention.ThreeTwoOne(), "no-backup", "", "", false},
-		"only damaged":    {[]catalog.Entry{at(0, catalog.Copy{Target: "disk", State: catalog.Damaged})}, places(), retention.ThreeTwoOne(), "no-backup", "", "", false},
-		"one copy":        {[]catalog.Entry{at(0, disk)}, places(), retention.ThreeTwoOne(), "", "too-few-copies too-few-media too-few-offsite too-few-offline", "too-few-copies too-few-media too-few-offsite too-few-offline", false},
-		"too old":         {[]catalog.Entry{at(3*time.Hour, disk, bucket, tape)}, places(), retention.ThreeTwoOne(), "newest-too-old", "", "", false},
-		"never proven":    {[]catalog.Entry{unproven(at(0, disk, bucket, tape))}, places(), retention.ThreeTwoOne(), "no-proven-backup", "", "", false},
-		"proven long ago": {[]catalog.Entry{unproven(at(0, disk, bucket, tape)), at(3*day, disk, bucket, tape)}, places(), retention.ThreeTwoOne(), "proven-too-old", "", "", false},
-		"proof failed":    {[]catalog.Entry{failed, at(time.Hour, disk, bucket, tape)}, places(), retention.ThreeTwoOne(), "last-proof-failed", "", "", false},
+		"all is well":      {[]catalog.Entry{at(10*time.Minute, disk, bucket, tape)}, places(), retention.ThreeTwoOne(), "", "", "", true},
+		"nothing there":    {nil, places(), retention.ThreeTwoOne(), "no-backup", "", "", false},
+		"nothing readable": {nil, down, retention.ThreeTwoOne(), "target-down", "", "", false},
+		"only damaged":     {[]catalog.Entry{at(0, catalog.Copy{Target: "disk", State: catalog.Damaged})}, places(), retention.ThreeTwoOne(), "no-backup", "", "", false},
+		"one copy":         {[]catalog.Entry{at(0, disk)}, places(), retention.ThreeTwoOne(), "", "too-few-copies too-few-media too-few-offsite too-few-offline", "too-few-copies too-few-media too-few-offsite too-few-offline", false},
+		"too old":          {[]catalog.Entry{at(3*time.Hour, disk, bucket, tape)}, places(), retention.ThreeTwoOne(), "newest-too-old", "", "", false},
+		"never proven":     {[]catalog.Entry{unproven(at(0, disk, bucket, tape))}, places(), retention.ThreeTwoOne(), "no-proven-backup", "", "", false},
+		"proven long ago":  {[]catalog.Entry{unproven(at(0, disk, bucket, tape)), at(3*day, disk, bucket, tape)}, places(), retention.ThreeTwoOne(), "proven-too-old", "", "", false},
+		"proof failed":     {[]catalog.Entry{failed, at(time.Hour, disk, bucket, tape)}, places(), retention.ThreeTwoOne(), "last-proof-failed", "", "", false},
 		"tape was changed a week ago": {[]catalog.Entry{at(0, disk, bucket, whole("disk")), at(7*day, disk, bucket, tape)}, places(),
 			retention.ThreeTwoOne(), "", "", "too-few-offline", false},
 		"tape is overdue":   {[]catalog.Entry{at(0, disk, bucket), at(9*day, disk, bucket, tape)}, places(), retention.ThreeTwoOne(), "offline-too-old", "too-few-copies", "too-few-copies too-few-offline", false},

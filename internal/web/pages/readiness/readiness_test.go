@@ -12,6 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/audit"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow/drills"
@@ -91,6 +93,15 @@ func TestWorstAndSoonestComeFirst(t *testing.T) {
 		"check-failure-domains", "Failure domains", "!etcd survives the loss", "Passed checks (1)", "Clocks are synchronized",
 		"expiry warning", "etcd/peer.crt", "cp-1, cp-2", "expiry ok", "apiserver.crt", "and 1 more", ">CA<", "salvor cluster certs renew",
 		"Objective: 60 sec", "39 sec", "trend-point problem", "trend-point warning", "Objective: 15 min", "<table", "exceeds objectives.rto", "no &lt;response&gt;")
+}
+
+func TestOutageComesFirstAndWarningsHaveReasons(t *testing.T) {
+	pageOf := func(w *stories.World) page.Section {
+		return sectionOf(loaded(audit.Evaluate(audit.Input{Facts: w.Facts, Diagnosis: diagnose.Diagnose(w.Facts)}), nil), loading, loading)
+	}
+	wantInOrder(t, pageOf(stories.Serving().Dead("m2", "m3").NoQuorum("m1")), "The cluster is down", `id="outage"`, "accepts no writes now", "!could lose data")
+	wantInOrder(t, pageOf(stories.Serving()), "!The cluster is down", `!id="outage"`,
+		"does not set backup.schedule", "No backup is taken unless", `"command"><code>salvor protect`)
 }
 
 func TestPartsAreIndependent(t *testing.T) {
