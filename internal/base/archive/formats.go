@@ -65,7 +65,7 @@ func formats() []format {
 func formatOf(head []byte) *format {
 	for _, k := range formats() {
 		if k.matches != nil && k.matches(head) || k.matches == nil && hasAt(head, k.offset, k.magic) {
-			return &k
+			return new(k) // &k would allocate for every format that is tried
 		}
 	}
 	return nil

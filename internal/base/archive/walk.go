@@ -58,7 +58,7 @@ type Walker struct {
 	MaxBytes int64
 	MaxFiles int
 	// Visit is called for each plain file. An error from it ends the walk. It need not return an error from
-	// reading r, which becomes a Problem.
+	// reading r, which becomes a Problem. r and what it has peeked at are valid only until it returns.
 	Visit func(f File, r *bufio.Reader) error
 	// Spool stores a zip archive that is nested or piped, because that format needs random access. If it is
 	// nil, such an archive counts as too large. The walk closes the file.
@@ -79,6 +79,8 @@ type walk struct {
 	Result
 	ctx   context.Context
 	files int
+	// spare is a buffer that nothing reads any more. Allocating one costs more than reading a small entry.
+	spare *bufio.Reader
 }
 
 // Walk reads r from its start. Plain content is visited as it is. An error means that the walk ended early:
@@ -96,7 +98,7 @@ func (walker Walker) Walk(ctx context.Context, r io.Reader) (Result, error) {
 	case file != nil && w.Kind == "zip":
 		err = w.walkZip(file, size, File{In: []string{"zip"}})
 	case file != nil && w.Kind == "tar": // tar can seek past the content that is not read
-		err = w.walkTar(io.NewSectionReader(file, 0, size), File{In: []string{"tar"}})
+		err = w.walkTar(newBufferedFile(io.NewSectionReader(file, 0, size)), File{In: []string{"tar"}})
 	default:
 		err = w.inspect(buffered, File{})
 	}
@@ -181,6 +183,7 @@ func (w *walk) inspect(r *bufio.Reader, f File) error {
 	head, _ := r.Peek(HeadSize) // the caller reports an error
 	k := formatOf(head)
 	if k == nil {
+		w.spare = r // only after a plain file: a decompressor may read ahead in another goroutine
 		return w.Visit(f, r)
 	}
 	f.In, f.Size = append(slices.Clip(f.In), k.name), 0
@@ -204,7 +207,12 @@ func (w *walk) inspect(r *bufio.Reader, f File) error {
 // inspectContent inspects what the reader of a format returns, and records any error from reading it.
 func (w *walk) inspectContent(r io.Reader, f File) error {
 	c := &content{w: w, format: f.In[len(f.In)-1], r: r}
-	if err := w.inspect(bufio.NewReaderSize(c, HeadSize), f); err != nil {
+	buffered := w.spare
+	if w.spare = nil; buffered == nil {
+		buffered = bufio.NewReaderSize(nil, HeadSize)
+	}
+	buffered.Reset(c)
+	if err := w.inspect(buffered, f); err != nil {
 		return err
 	}
 	if c.err != nil && !isEnd(c.err) {
