@@ -9,8 +9,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -128,6 +131,8 @@ type writer struct {
 	source *objects.Source
 	// crd is the definition that was read last. Objects of one kind follow each other.
 	crd recreate.Object
+	// files encodes and writes the manifests, which takes most of the time.
+	files *errgroup.Group
 }
 
 // selects reports whether an object is one of the selected namespaces or is in one.
@@ -150,11 +155,13 @@ func (w *writer) isCalicoCopy(o objects.Object) (found bool) {
 // exportAll writes the manifests, and then rejects any rule that has matched nothing.
 func (w *writer) exportAll(ctx context.Context) error {
 	var names []recreate.Ref
+	w.files, ctx = errgroup.WithContext(ctx)
+	w.files.SetLimit(2 * runtime.GOMAXPROCS(0))
 	err := w.source.Each(ctx, "", func(o objects.Object) error {
 		names = append(names, o.Ref)
 		return w.exportObject(ctx, o)
 	})
-	if err != nil {
+	if err = cmp.Or(w.files.Wait(), err); err != nil { // a failed write cancels the reading
 		return err
 	}
 	if err := cmp.Or(w.Rules.CheckExclusions(slices.Values(names)), w.Rules.CheckUsed(w.Rewritten)); err != nil {
@@ -203,25 +210,26 @@ func (w *writer) exportObject(ctx context.Context, o objects.Object) error {
 		return err
 	}
 	o.Ref = object.Ref
-	return w.writeManifest(o, object.Body, secret)
-}
-
-func (w *writer) writeManifest(o objects.Object, body map[string]any, secret bool) error {
-	text, err := kube.YAML(body)
-	if err != nil {
-		return i18n.Errorf("export %s: %w", o.Key, err)
-	}
-	path := filepath.Join(w.dir, manifestPath(o))
-	if secret {
-		path += ".age"
-		if text, err = crypt.Document(text, w.Recipients); err != nil {
-			return i18n.Errorf("export %s: %w", o.Key, err)
-		}
+	name := manifestPath(o)
+	if w.Written++; secret {
 		w.Sealed++
 	} else {
-		w.steps[applyStep(manifestPath(o))] = true
+		w.steps[applyStep(name)] = true
 	}
-	w.Written++
+	w.files.Go(func() error { return w.writeManifest(o.Key, name, object.Body, secret) })
+	return nil
+}
+
+func (w *writer) writeManifest(key, name string, body map[string]any, secret bool) error {
+	path := filepath.Join(w.dir, name)
+	text, err := kube.YAML(body)
+	if err == nil && secret {
+		path += ".age"
+		text, err = crypt.Document(text, w.Recipients)
+	}
+	if err != nil {
+		return i18n.Errorf("export %s: %w", key, err)
+	}
 	if w.DryRun {
 		return nil
 	}
