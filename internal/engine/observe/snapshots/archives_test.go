@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/observe/local"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // sh runs a shell command in a directory.
@@ -73,6 +75,31 @@ func TestIntegrationArchivedSnapshots(t *testing.T) {
 		if err != nil || c.Path != plain.Path || c.Revision.Value != packed.Revision.Value || c.At.After(time.Now().Add(-time.Minute)) {
 			t.Errorf("%s: extracted %+v, %v, and then chose %q of %s", x.pack, plain, err, c.ID, c.At)
 		}
+	}
+}
+
+// TestIntegrationArchiveIsExtractedOnce puts a script in the place of lz4, which counts its runs.
+func TestIntegrationArchiveIsExtractedOnce(t *testing.T) {
+	s := newSnapshotSource(t)
+	s.save("first.db", time.Hour)
+	s.stop()
+	s.addLocation("b")
+	sh(t, s.dir, `mkdir -p b bin; : >runs; printf '#!/bin/sh\necho >>%s/runs; tail -c +5\n' "$PWD" >bin/lz4; chmod +x bin/lz4
+		rm -r `+s.cfg.Members[0].DataDir+`; { printf '\004"M\030'; cat first.db; } >b/snap.db.lz4`)
+	t.Setenv("PATH", filepath.Join(s.dir, "bin")+":"+os.Getenv("PATH"))
+	archive := filepath.Join(s.dir, "b", "snap.db.lz4")
+	wait.For(t, "the archive's time to lie in the past", func() bool {
+		id, err := durable.Identify(archive)
+		return err == nil && id.Settled(time.Now().UnixNano())
+	})
+	s.facts(wait.StallLimit)
+	for i, want := range []string{"", "\n"} { // the first extraction uses up the diagnosis's copy
+		sh(t, s.dir, ": >runs")
+		plain, err := local.Snapshots(s.cfg, s.cfg.Hosts[0].Name).Extract(t.Context(), archive, filepath.Join(s.dir, "case"))
+		if runs, _ := os.ReadFile(filepath.Join(s.dir, "runs")); err != nil || string(runs) != want {
+			t.Fatalf("extraction %d: got %v after %d runs of lz4, want %d", i, err, len(runs), len(want))
+		}
+		sh(t, s.dir, "cmp first.db "+plain.Path)
 	}
 }
 

@@ -99,7 +99,7 @@ func (h Host) SearchBucket(ctx context.Context, q BucketQuery) BucketFacts {
 			break
 		}
 		unread := cluster.SnapshotFacts{Path: s.URL, Size: s.Size, Modified: s.Modified, DB: probe.TimedOut[cluster.DB]()}
-		facts := h.inspectCopy(ctx, unread, func() (*opener.Input, error) { return s.Download(ctx, f.Open, opener.Options{ForRecovery: true}) })
+		facts := h.inspectCopy(ctx, unread, func() (*opener.Input, error) { return s.Download(ctx, f.Open, opener.Options{ForRecovery: true}) }, func(string) {})
 		found.Snapshots = append(found.Snapshots, facts)
 		replaced := q.System != "" && facts.Hazards.OK && facts.Hazards.Value.System != q.System
 		if !facts.ReadWhole() || h.isUsable(facts) && !replaced {

@@ -76,7 +76,7 @@ func isCopiedDB(ctx context.Context, path string) bool {
 // open opens a local path, or a snapshot in the server's bucket.
 func (h Host) open(ctx context.Context, name string, o opener.Options) (*opener.Input, error) {
 	if !uploaded.IsURL(name) {
-		return opener.Open(ctx, name, o)
+		return openFile(ctx, name, o)
 	}
 	s, err := h.FindUploaded(ctx, name)
 	switch {

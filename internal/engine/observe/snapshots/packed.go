@@ -41,7 +41,7 @@ func (r *snapshotReader) readPacked(ctx context.Context) {
 			continue
 		}
 		unread.Modified = r.files[i].modified
-		s := probe.AtLowPriority(limit, unread, func() cluster.SnapshotFacts { return r.host.inspectPacked(limit, unread, r.mayNeedRestore) })
+		s := probe.AtLowPriority(limit, unread, func() cluster.SnapshotFacts { return r.host.inspectPacked(limit, unread, r.mayNeedRestore, newer == 0) })
 		switch {
 		case s.ReadWhole():
 			r.facts[i], r.facts[i].Packed = s, peeked.Packed
@@ -99,8 +99,8 @@ func (h Host) isUsable(s cluster.SnapshotFacts) bool {
 }
 
 // inspectPacked returns the facts of the snapshot in an archive, from the cache if it has not changed.
-// forRecovery lets the extraction use the disk reserve.
-func (h Host) inspectPacked(ctx context.Context, unread cluster.SnapshotFacts, forRecovery bool) cluster.SnapshotFacts {
+// forRecovery lets the extraction use the disk reserve. The newest snapshot is then kept for Extract.
+func (h Host) inspectPacked(ctx context.Context, unread cluster.SnapshotFacts, forRecovery, isNewest bool) cluster.SnapshotFacts {
 	packedFacts.Range(func(path, result any) bool {
 		if id, _ := durable.Identify(path.(string)); id != result.(packedResult).file {
 			packedFacts.Delete(path)
@@ -113,8 +113,13 @@ func (h Host) inspectPacked(ctx context.Context, unread cluster.SnapshotFacts, f
 	}
 	id, err := durable.Identify(unread.Path)
 	settled := err == nil && id.Settled(time.Now().UnixNano())
+	extracted := &keptCopy{archive: id}
 	s := h.inspectCopy(ctx, unread, func() (*opener.Input, error) {
-		return opener.Open(ctx, unread.Path, opener.Options{ForRecovery: forRecovery})
+		return opener.Open(ctx, unread.Path, opener.Options{ForRecovery: forRecovery, Remark: extracted.remark})
+	}, func(plain string) {
+		if settled && forRecovery && isNewest {
+			extracted.keep(plain)
+		}
 	})
 	s.Device = probe.Device(s.Path)
 	if settled && s.ReadWhole() && (s.Hazards.OK || !h.isUsable(s)) {
@@ -123,8 +128,9 @@ func (h Host) inspectPacked(ctx context.Context, unread cluster.SnapshotFacts, f
 	return s
 }
 
-// inspectCopy reads a snapshot in full from the temporary copy that open makes.
-func (h Host) inspectCopy(ctx context.Context, s cluster.SnapshotFacts, open func() (*opener.Input, error)) cluster.SnapshotFacts {
+// inspectCopy reads a snapshot in full from the temporary copy that open makes. If a recovery could use that copy as it is,
+// it calls usable before the copy is removed.
+func (h Host) inspectCopy(ctx context.Context, s cluster.SnapshotFacts, open func() (*opener.Input, error), usable func(path string)) cluster.SnapshotFacts {
 	in, err := open()
 	var plain string
 	if err == nil {
@@ -133,7 +139,9 @@ func (h Host) inspectCopy(ctx context.Context, s cluster.SnapshotFacts, open fun
 	}
 	if err == nil {
 		copied := withPath(s, plain)
-		h.readWhole(ctx, &copied, true)
+		if h.readWhole(ctx, &copied, true); h.isUsable(copied) && in.Undecided == nil {
+			usable(plain)
+		}
 		return withPath(copied, s.Path)
 	}
 	// If more time would not help, the file counts as read, so that an older snapshot can be chosen.
