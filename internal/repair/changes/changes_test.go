@@ -86,6 +86,15 @@ func TestDistinguishKeepsTheNewestID(t *testing.T) {
 	}
 }
 
+func TestControllersAccountsAreLeftOut(t *testing.T) {
+	for name, want := range map[string]bool{"job-controller": false, "token-cleaner": false, "deployer": true} {
+		account := `{"apiVersion":"v1","kind":"ServiceAccount","metadata":{"namespace":"kube-system","name":"` + name + `"}}`
+		if _, listed := Interpret(Write{Key: "/registry/serviceaccounts/kube-system/" + name, After: []byte(account)}, nil); listed != want {
+			t.Errorf("the creation of %s is listed: %v, want %v", name, listed, want)
+		}
+	}
+}
+
 func FuzzInterpret(f *testing.F) {
 	const widget = `{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"uid":"1","managedFields":[{"manager":"m","fieldsV1":{"f:spec":{}}}]},"spec":%s}`
 	f.Add(fmt.Appendf(nil, widget, `{"l":[{"name":"a"}]}`), fmt.Appendf(nil, widget, `{"l":"a\nb"}`))

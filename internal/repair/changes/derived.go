@@ -83,7 +83,15 @@ func isBookkeeping(o recreate.Object, action Action) bool {
 	_, isHelmRecord := recreate.RecordOf(o.Ref)
 	isProvisioned := action == Created && edit.Get(o.Body, "metadata", "annotations", "pv.kubernetes.io/provisioned-by") != nil
 	resetsAccount := action == Changed && o.Kind == "ServiceAccount" // a default one looks generated once its last setting is removed
-	return isHelmRecord || isProvisioned || isGenerated(o) && !resetsAccount
+	return isHelmRecord || isProvisioned || isGenerated(o) && !resetsAccount || action == Created && isControllerAccount(o)
+}
+
+// isControllerAccount reports whether kube-controller-manager has created a ServiceAccount for one of its controllers.
+// Those have no fields, and so no field manager.
+func isControllerAccount(o recreate.Object) bool {
+	isOwnName := slices.ContainsFunc([]string{"-controller", "-binder", "-cleaner", "-signer", "-collector", "-autoscaler", "-publisher"},
+		func(suffix string) bool { return strings.HasSuffix(o.Name, suffix) })
+	return o.Group == "" && o.Kind == "ServiceAccount" && o.Namespace == "kube-system" && isOwnName && len(writers(o.Body)) == 0
 }
 
 func isDerivedDeletion(o recreate.Object, ignored []string) bool {
