@@ -89,7 +89,7 @@ func (d *draft) locate(p cluster.Program, message string) (found advice) {
 		for i, line := range strings.Split(text, "\n") {
 			score := 0
 			for _, w := range words(line) {
-				if slices.Contains(named, w) && strings.Count(text, w) == 1 {
+				if slices.Contains(named, w) && strings.Count(text, w) == 1 && w != "kube-system" { // the errors of any request may name that
 					score += len(w)
 				}
 			}

@@ -25,3 +25,11 @@ func TestHolderOfAPortIsNamed(t *testing.T) {
 		t.Errorf("got %v and %v, want only advice that names the holder", r.Steps, r.Manual)
 	}
 }
+
+func TestNamespaceInAnErrorPointsAtNoLine(t *testing.T) {
+	n := newNode(t)
+	n.write(apiManifest, strings.Replace(strings.ReplaceAll(n.read(apiManifest), "  namespace: kube-system\n", ""), "metadata:\n", "metadata:\n  namespace: kube-system\n", 1))
+	if r := n.repair("kube-apiserver", `cannot get resource "leases" in the namespace "kube-system"`); strings.Contains(fmt.Sprint(r.Manual), "points at line") {
+		t.Errorf("got the advice %v, want none about a line", r.Manual)
+	}
+}

@@ -109,7 +109,7 @@ func (d *draft) leftoverAdvice(message string) advice {
 	if plugin == "" || len(configs) < 2 || !uses(configs[0]) || uses(configs[1]) {
 		return advice{}
 	}
-	return advice{i18n.Textf("The runtime uses %s, because it comes first. If %s has been uninstalled, move that file away with the next command, so that %s applies.",
+	return advice{i18n.Textf("The runtime uses %s, because it comes first. If %s has been uninstalled, move that file away on every node with the next command, so that %s applies.",
 		configs[0], plugin, filepath.Base(configs[1])), "mv " + cmdline.QuoteShell(configs[0]) + " /etc/cni/"}
 }
 

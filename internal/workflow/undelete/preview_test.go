@@ -48,13 +48,14 @@ func TestPlanListsWhatCannotBeRestored(t *testing.T) {
 }
 
 func TestLargePlanStaysSmall(t *testing.T) {
-	contents, err := NewContents(t.TempDir())
+	const count = 20001
+	staged, err := contents.New(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer contents.Close()
-	preview := Preview{Host: "cp-1", Changes: make([]recreate.Tried, maxNamed+1), digests: make([]string, maxNamed+1)}
-	p, err := Plan(cluster.Config{Hosts: []cluster.Host{{Name: "cp-1"}}}, preview, contents, "case")
+	defer staged.Close()
+	preview := Preview{Host: "cp-1", Changes: make([]recreate.Tried, count), digests: make([]string, count)}
+	p, err := Plan(cluster.Config{Hosts: []cluster.Host{{Name: "cp-1"}}}, preview, staged, "case")
 	if b, _ := json.Marshal(p); err != nil || len(b) > 10000 || !strings.Contains(string(b), `"count":20001`) {
 		t.Errorf("got a plan of %d bytes and %v, want a short one that counts 20001 objects", len(b), err)
 	}

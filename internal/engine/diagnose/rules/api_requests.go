@@ -38,7 +38,7 @@ func apiRequestRules() []rule {
 			rate: rateByLogAge, transient: true,
 			title:    "ServiceAccount tokens are rejected",
 			finding:  "{subject}: {component} rejects ServiceAccount tokens: {line}. CNI, CoreDNS and kube-proxy fail first.",
-			repair:   "Put the old sa.key and sa.pub back, or give the API servers the old sa.pub as a second --service-account-key-file.",
+			repair:   "Put the old sa.key and sa.pub back, or give the API servers the old sa.pub as a second --service-account-key-file. To keep only the new keys, restart the pods instead, those in kube-system first.",
 			wrong:    "Deleting all token Secrets.",
 			messages: []string{"invalid bearer token, invalid signature, no keys found", "go-jose: error in cryptographic primitive"},
 		},

@@ -195,6 +195,7 @@ func localCommands() map[Code]string {
 		CorruptAlarm:      "salvor recover --hash",
 		ForceInKubeadm:    "kubectl -n kube-system edit configmap kubeadm-config",
 		APIOverloaded:     "kubectl get --raw /metrics | grep apiserver_flowcontrol_rejected_requests_total",
+		TokenRejected:     "kubectl -n kube-system rollout restart daemonset,deployment",
 		EndpointsStale:    "kubectl -n default get endpointslice kubernetes",
 		PVCsLost:          "kubectl get pvc --all-namespaces",
 		NamespaceStuck:    "kubectl get namespaces --field-selector status.phase=Terminating -o yaml",
