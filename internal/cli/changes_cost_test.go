@@ -18,6 +18,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/test/measure"
 )
@@ -30,7 +31,13 @@ func BenchmarkChanges(b *testing.B) {
 		check(b, err)
 		return n
 	}
-	s := newShippingFixture(newVaultFixture(b))
+	k := newVaultFixture(b)
+	check(b, k.cluster.KillAll())
+	for _, m := range k.cluster.Config().Members {
+		check(b, k.cluster.Tune(m.Name, demo.Tuning{Quota: 8 << 30, NoFsync: true}))
+	}
+	check(b, k.cluster.Start(b.Context()))
+	s := newShippingFixture(k)
 	codec, err := kube.NewCodec()
 	check(b, err)
 	inParallel(b, size("SALVOR_BENCH_MB", "2000")*10, func(i int) error {
