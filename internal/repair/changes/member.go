@@ -81,7 +81,7 @@ func (r *memberReader) connect(ctx context.Context, m cluster.Member, credential
 	}
 	revisions, err := c.History(ctx, 1, func(etcd.Change) error { return errFound })
 	if err != nil && !errors.Is(err, errFound) {
-		c.Close()
+		_ = c.Close() // it has only read
 		return walstream.Applied{}, err
 	}
 	r.client, r.compacted = c, revisions.From
