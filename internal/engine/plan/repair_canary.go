@@ -18,7 +18,7 @@ func (r *repairer) testPods() {
 		})
 	}
 	nodes := slices.DeleteFunc(presentNodes(r.facts.Config), func(n cluster.Node) bool { return !r.reached(n.Host) })
-	through := slices.IndexFunc(nodes, func(n cluster.Node) bool { return n.API != "" && n.HasAPIAccess() })
+	through := slices.IndexFunc(nodes, cluster.Node.HasAPIAccess)
 	if through < 0 || r.choices.NoCanary || !slices.ContainsFunc(r.diag.Repairs(), touchesPods) {
 		return
 	}

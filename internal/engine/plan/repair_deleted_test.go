@@ -76,6 +76,19 @@ func TestRecreatedNodeTakesNoLiveNodesPodNetwork(t *testing.T) {
 	}
 }
 
+func TestTaintIsMentionedOnlyIfANodeRegistersAgain(t *testing.T) {
+	for _, known := range []int{2, 3} {
+		w := stories.HealthyControlPlane().WithPrograms().NodesDeleted("hm1", "hm2", "hm3").EachObjects(func(o *cluster.APIObjects) { o.Nodes.Value = nil })
+		c := plan.Choices{Case: "case", Token: "token", Repair: true}
+		for i := range known {
+			c.Earlier = append(c.Earlier, plan.EarlierObject{Ref: edit.Ref{Resource: "nodes", Name: fmt.Sprint("hm", i+1)}, From: i18n.Verbatim("vault:b1"), Body: edit.Object{}})
+		}
+		if warnings := fmt.Sprint(mustBuild(t, w, c).Warnings); strings.Contains(warnings, "kubeadm's taint") != (known < 3) {
+			t.Errorf("with earlier versions of %d of the 3 Nodes, got the warnings %s", known, warnings)
+		}
+	}
+}
+
 func TestBindingsOfCertificates(t *testing.T) {
 	for subject, want := range map[string]string{
 		"CN=kubernetes-admin,O=kubeadm:cluster-admins":      "cluster-admin Group kubeadm:cluster-admins\n",

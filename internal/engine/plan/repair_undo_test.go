@@ -35,12 +35,15 @@ func TestBindingsThatTheUndoLacksComeFromTheirInstallers(t *testing.T) {
 	binding := func(name string) recreate.Item {
 		return recreate.Item{Ref: recreate.Ref{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "clusterrolebindings", Kind: "ClusterRoleBinding", Name: name}, Change: recreate.Created}
 	}
+	role := binding("system:coredns")
+	role.Resource, role.Kind = "clusterroles", "ClusterRole"
 	for _, c := range []struct {
 		undone         []recreate.Item
 		steps, warning string
 	}{
 		{[]recreate.Item{binding("system:kube-scheduler"), binding("system:coredns"), binding("ingress")}, "make-objects@hm2", "ClusterRoleBinding ingress"},
 		{[]recreate.Item{binding("system:kube-scheduler")}, "make-objects@hm2 edit-objects@hm1", "come back (1)"},
+		{[]recreate.Item{binding("system:kube-scheduler"), role}, "make-objects@hm2 edit-objects@hm1", "come back (2)"},
 		{nil, "edit-objects@hm1 restart-unit@kubelet.hm1 await-api@defaults.hm1", "stay deleted"},
 	} {
 		w := stories.HealthyControlPlane().WithPrograms().EachObjects(func(o *cluster.APIObjects) {
@@ -54,6 +57,18 @@ func TestBindingsThatTheUndoLacksComeFromTheirInstallers(t *testing.T) {
 			t.Errorf("got %s with the warnings %v; want %s and %q", stepsInOrder(p), p.Warnings, c.steps, c.warning)
 		} else if _, omits := p.Omitted(); omits != (c.undone == nil) {
 			t.Errorf("with %d objects in the undo, the plan counts as partial: %v", len(c.undone), omits)
+		}
+	}
+}
+
+func TestRepairIsWholeIfOnlyTheLostBindingsWereDeleted(t *testing.T) {
+	for link, deleted := range map[cluster.LinkName]int{cluster.LinkControllers: 2, cluster.LinkDNS: 3} {
+		w := stories.HealthyControlPlane().WithPrograms().EachObjects(func(o *cluster.APIObjects) {
+			o.LostBindings = cluster.Is([]cluster.Binding{{Name: "system:kube-scheduler"}, {Name: "system:kube-controller-manager"}})
+		})
+		w.Facts.Suspects = cluster.Is(cluster.Suspects{Link: link, Changes: make([]cluster.SetupChange, deleted)})
+		if warning, omits := mustBuild(t, w, undoOf()).Omitted(); omits {
+			t.Errorf("%d changes for the link %s: got the warning %q, want none", deleted, link, warning)
 		}
 	}
 }

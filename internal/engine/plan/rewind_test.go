@@ -70,3 +70,19 @@ func TestRebuildOfRejectedFilesIsNoRewind(t *testing.T) {
 		}
 	}
 }
+
+func TestRewindSaysWhereTheNewerDataStays(t *testing.T) {
+	for revision, isKept := range map[int64]bool{70: true, 1_000_000: false} {
+		w := stories.Named("stopped").World.Snapshot(70)
+		p, err := planFrom(w, theSnapshot, func(c *plan.Choices) { c.Rewind = true })
+		p.Source.Revision.Value = revision
+		if s, found := p.ReplacedData(w.Facts); err != nil || found != isKept || found && s.Kind != cluster.SourceCopy {
+			t.Errorf("back to revision %d: got %v, %v, %v; want a copy: %v", revision, s, found, err, isKept)
+		}
+		if p.Source.Revision.OK = false; isKept {
+			if s, found := p.ReplacedData(w.Facts); found {
+				t.Errorf("got %v, want nothing without the source's revision", s)
+			}
+		}
+	}
+}

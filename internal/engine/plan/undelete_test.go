@@ -1,11 +1,13 @@
 package plan_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
@@ -16,6 +18,20 @@ func TestUndeleteListsOmittedObjects(t *testing.T) {
 		warning, found := p.Omitted()
 		if got := strings.Join(warning.Args, ": "); err != nil || found != (n > 0) || got != want {
 			t.Errorf("%d omitted: got %q, %t, %v; want %q", n, got, found, err, want)
+		}
+	}
+}
+
+func TestPauseOutlastsOnlyAPartialUndelete(t *testing.T) {
+	for _, c := range []struct{ paused, omitted int }{{0, 0}, {0, 1}, {1, 0}, {1, 1}} {
+		r := plan.ObjectRestore{Objects: []recreate.Item{{}}, Paused: c.paused, Omitted: make([]string, c.omitted)}
+		p, err := plan.Undelete(stories.Serving().Facts.Config, "hm1", r, "case-1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := c.paused == 1 && c.omitted == 1
+		if got := p.Steps[0].Action.(action.MakeObjects).KeepPaused; got != want || strings.Contains(fmt.Sprint(p.Warnings), "stay paused") != want {
+			t.Errorf("%+v: the pause stays: %v, with the warnings %v; want %v", c, got, p.Warnings, want)
 		}
 	}
 }
