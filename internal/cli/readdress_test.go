@@ -13,7 +13,7 @@ import (
 func TestIntegrationAPlanKeepsItsReaddress(t *testing.T) {
 	k := newVaultFixture(t)
 	const moves = "192.0.2.1=192.0.2.2"
-	k.configure(func(c *cluster.Config) { c.Backup.Absent = []string{"/srv/192.0.2.1"} })
+	k.configure(func(c *cluster.Config) { c.Backup.Listen = "192.0.2.1:9379" })
 	planned := func() string {
 		check(t, k.cluster.KillAll())
 		k.must(exit.OK, "plan", "--readdress", moves)
@@ -25,7 +25,7 @@ func TestIntegrationAPlanKeepsItsReaddress(t *testing.T) {
 	k.must(exit.Stale, "apply", stale, "--yes").wantStderr(t, "`salvor recover --readdress "+moves+"`")
 
 	k.must(exit.OK, "apply", planned(), "--yes")
-	if text, err := os.ReadFile(k.path("salvor.yaml")); err != nil || !strings.Contains(string(text), "/srv/192.0.2.2") {
+	if text, err := os.ReadFile(k.path("salvor.yaml")); err != nil || !strings.Contains(string(text), "192.0.2.2:9379") {
 		t.Errorf("after apply, salvor.yaml lacks the new address (%v):\n%s", err, text)
 	}
 }

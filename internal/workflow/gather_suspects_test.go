@@ -263,7 +263,8 @@ func (a addOnWorld) bringsAllBindingsBack() {
 		return all
 	}
 	unbound := withPods().ClientsFail(cluster.ClientCheck{Error: "forbidden", Unbound: true})
-	superuser, node := filepath.Join(a.TempDir(), "super-admin.conf"), a.cfg.Kubernetes.Nodes[0]
+	node := a.cfg.Kubernetes.Nodes[0]
+	superuser := filepath.Join(filepath.Dir(node.Kubeconfig), "super-admin.conf") // it names its CA by a relative path
 	a.must(os.Symlink(node.Kubeconfig, superuser))
 	unbound.Node("m1").Kubernetes.Value.Configs = append(unbound.Node("m1").Kubernetes.Value.Configs, cluster.KubeConfig{Path: superuser, Server: cluster.Is(node.API)})
 	lost := withPods().EachObjects(func(o *cluster.APIObjects) {
