@@ -178,9 +178,9 @@ shellcheck: ## Check the shell scripts that are shipped (shellcheck)
 	shellcheck --shell=sh internal/repair/appcheck/*.sh
 
 .PHONY: lint-web
-lint-web: ## Lint the scripts and styles of the web pages, and check the scripts' types (npm)
-	@command -v npm >/dev/null || { echo "npm is not installed: apt-get install npm"; exit 1; }
-	npm ci --prefix tools/web --ignore-scripts --no-audit --no-fund
+lint-web: ## Lint the scripts and styles of the web pages, and check the scripts' types (Node.js)
+	@command -v npm >/dev/null || { echo "npm is not installed: install Node.js 26 or later"; exit 1; }
+	npm ci --prefix tools/web --engine-strict --ignore-scripts --no-audit --no-fund
 	tools/web/node_modules/.bin/biome lint --error-on-warnings --skip=style/noDescendingSpecificity $$(find internal test -name '*.js' -o -name '*.css')
 	tools/web/node_modules/.bin/tsc --project tools/web
 

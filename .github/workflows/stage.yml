@@ -19,7 +19,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ inputs.minutes }}
     env:
-      IMAGE: golang:1.26-bookworm
+      IMAGE: golang:1.27-bookworm
       STAGE: ${{ inputs.stage }}
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
@@ -50,15 +50,18 @@ jobs:
           mkdir -p ~/ci-cache/go-build ~/ci-cache/salvor/{etcds,lab/bin,tools}
           find ~/ci-cache/go-build -exec touch {} +
           sudo chown -R root: ~/ci-cache
+      # Debian 12's own Node.js is too old.
+      - name: Get Node.js
+        run: docker run --rm --volume ~/node:/out node:26-bookworm-slim cp -a /usr/local/. /out
       # The script needs root on Debian 12, and its tests create namespaces, cgroups and mounts.
       # The volumes hold overlay mounts, which cannot be stacked on the container's own overlay.
       - name: Run .ci/run
         run: |
           docker run --rm --init --privileged --cgroupns=host \
             --volume /tmp --volume ~/ci-cache:/root/.cache --volume /var/lib/salvor-lab \
-            --volume /lib/modules:/lib/modules:ro \
+            --volume /lib/modules:/lib/modules:ro --volume ~/node:/opt/node:ro \
             --volume "$PWD:/src" --workdir /src --env STAGE \
             "$IMAGE" \
-            sh -c 'git config --system safe.directory /src && exec .ci/run "$STAGE"'
+            sh -c 'git config --system safe.directory /src && PATH=$PATH:/opt/node/bin exec .ci/run "$STAGE"'
       - name: Make the cache readable for saving
         run: sudo chown -R "$USER" ~/ci-cache

@@ -17,7 +17,7 @@ const (
 	Kubernetes = "1.36.3"
 	Containerd = "2.4.2"
 	CoreDNS    = "1.14.7"
-	Etcd       = "3.7.3" // default of the kubeadm layout
+	Etcd       = "3.7.5" // default of the kubeadm layout
 	EtcdOld    = "3.5.21"
 	EtcdDebian = "3.4.23"
 	Velero     = "1.18.3"

@@ -45,7 +45,7 @@ func TestFlaky(t *testing.T) {
 func checkout(t *testing.T) (Suite, []Test) {
 	t.Helper()
 	s := Suite{Tree: t.TempDir(), Packages: []string{"."}, Dir: t.TempDir()}
-	write(t, s, "go.mod", "module example.test/stories\n\ngo 1.26\n")
+	write(t, s, "go.mod", "module example.test/stories\n\ngo 1.27\n")
 	write(t, s, "stories_test.go", stories)
 	tests, err := s.Tests([]string{"kubeadm"})
 	if err != nil {

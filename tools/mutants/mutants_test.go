@@ -24,7 +24,7 @@ func files(t *testing.T, code string) string {
 	t.Helper()
 	root := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":                     "module example.com/m\n\ngo 1.26\n",
+		"go.mod":                     "module example.com/m\n\ngo 1.27\n",
 		"quorum/quorum.go":           code,
 		"quorum/q_test.go":           "package quorum\n\nimport \"testing\"\n\nfunc TestQuorum(t *testing.T) {\n\tif Quorum(4) != 3 {\n\t\tt.Fatal(Quorum(4))\n\t}\n\tLabel(4)\n}\n",
 		"quorum/other/other_test.go": "package other\n\nimport \"testing\"\n\nfunc TestOther(t *testing.T) { t.Fatal(\"tests of other packages must not run\") }\n",

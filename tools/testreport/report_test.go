@@ -12,7 +12,7 @@ func module(t *testing.T, tests string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":    "module example.test/m\n\ngo 1.26\n",
+		"go.mod":    "module example.test/m\n\ngo 1.27\n",
 		"m.go":      "package m\n",
 		"m_test.go": "package m\n\nimport \"testing\"\n\n" + tests,
 		"skips.txt": "# allowed because the reporter's test says so\nneeds root*\n",

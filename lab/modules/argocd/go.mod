@@ -2,7 +2,7 @@
 // The module of v3.2.12 does not compile.
 module github.com/salvor-project/salvor/lab/modules/argocd
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/argoproj/argo-cd/v3/cmd
 

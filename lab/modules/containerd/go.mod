@@ -1,7 +1,7 @@
 // The programs of containerd 2.4.2, for the lab.
 module github.com/salvor-project/salvor/lab/modules/containerd
 
-go 1.26.6
+go 1.27.0
 
 tool (
 	github.com/containerd/containerd/v2/cmd/containerd

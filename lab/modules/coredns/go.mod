@@ -1,7 +1,7 @@
 // CoreDNS, for the lab.
 module github.com/salvor-project/salvor/lab/modules/coredns
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/coredns/coredns
 

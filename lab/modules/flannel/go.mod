@@ -1,7 +1,7 @@
 // Flannel, for the lab.
 module github.com/salvor-project/salvor/lab/modules/flannel
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/flannel-io/flannel
 

@@ -1,7 +1,7 @@
 // k3s, for the lab. The replacements are those of its own go.mod.
 module github.com/salvor-project/salvor/lab/modules/k3s
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/k3s-io/k3s/cmd/server
 

@@ -3,7 +3,7 @@
 // the modules published from the same commit.
 module github.com/salvor-project/salvor/lab/modules/kubernetes
 
-go 1.26.0
+go 1.27.0
 
 godebug default=go1.26
 

@@ -1,7 +1,7 @@
 // Velero and its AWS plugin, for the lab. One module pins both, so that they share compiled packages.
 module github.com/salvor-project/salvor/lab/modules/velero
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	github.com/vmware-tanzu/velero-plugin-for-aws/velero-plugin-for-aws

@@ -1,7 +1,7 @@
 // The programs of etcd 3.5.21, for tests against real servers; see ../etcds.go.
 module github.com/salvor-project/salvor/test/etcds/v3.5.21
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	go.etcd.io/etcd/etcdctl/v3

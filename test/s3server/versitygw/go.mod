@@ -1,7 +1,7 @@
 // The S3 server versitygw, for tests; see ../s3server.go.
 module github.com/salvor-project/salvor/test/s3server/versitygw
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/versity/versitygw/cmd/versitygw
 
