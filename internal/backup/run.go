@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -222,7 +223,11 @@ func (a *attempt) storeSnapshot(ctx context.Context, b *vault.Backup) ([]string,
 		return nil, err
 	}
 	defer stream.Close()
-	found, sourceFailed, err := pipeSnapshot(stream, func(r io.Reader) error { return b.Snapshot(ctx, r) })
+	var index datadir.KeyIndex
+	found, sourceFailed, err := pipeSnapshot(stream, func(r io.Reader) (err error) {
+		index, err = storeAndIndex(ctx, b, r)
+		return err
+	})
 	if err != nil {
 		a.sourceFailed = sourceFailed
 		return nil, err
@@ -237,7 +242,7 @@ func (a *attempt) storeSnapshot(ctx context.Context, b *vault.Backup) ([]string,
 	if urls := a.earlier.previousPeerURLs(a.facts.Cluster, a.facts.Members); urls != "" {
 		a.Say("earlier backups under this name were taken on other hosts (%s). If the cluster has moved, run `salvor backup --new-cluster`. If this is a rehearsal, give it a vault of its own.", urls)
 	}
-	return found, nil
+	return found, storeIndex(ctx, b, index)
 }
 
 // pipeSnapshot passes a snapshot to store, and returns the encryption prefixes that occur in it.

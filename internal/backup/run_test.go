@@ -51,7 +51,10 @@ func TestDamagedSnapshotIsBlamedOnTheSource(t *testing.T) {
 	}
 	defer b.Abandon(t.Context())
 	damaged := strings.NewReader(strings.Repeat("x", 4096+32))
-	_, sourceFailed, err := pipeSnapshot(damaged, func(r io.Reader) error { return b.Snapshot(t.Context(), r) })
+	_, sourceFailed, err := pipeSnapshot(damaged, func(r io.Reader) error {
+		_, err := storeAndIndex(t.Context(), b, r)
+		return err
+	})
 	if !errors.Is(err, vault.ErrTrailer) || !sourceFailed {
 		t.Errorf("got %v, source failed: %t; want a wrong trailer, so that the next member is tried", err, sourceFailed)
 	}

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"crypto/rand"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -20,6 +22,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/test/measure"
 )
 
@@ -40,12 +43,7 @@ func BenchmarkChanges(b *testing.B) {
 	s := newShippingFixture(k)
 	codec, err := kube.NewCodec()
 	check(b, err)
-	inParallel(b, size("SALVOR_BENCH_MB", "2000")*10, func(i int) error {
-		data := make([]byte, 100_000)
-		rand.Read(data)
-		_, err := s.store(codec, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: fmt.Sprint("s", i)}, Data: map[string][]byte{"a": data}}, 0)
-		return err
-	})
+	s.fill(codec, size("SALVOR_BENCH_MB", "2000"))
 	const workloads = 50
 	revisions, rounds := make([]int64, workloads), 0
 	advance := func(more int) { // of ten writes, one is a Deployment's status; of 10,000, one is an edit
@@ -76,6 +74,64 @@ func BenchmarkChanges(b *testing.B) {
 		}
 		b.Logf("%d writes: %+v", (rounds-1)*workloads*10, cost)
 	}
+}
+
+// Only a download of the whole backup needs the scratch directory.
+func TestIntegrationChangesAreReadThroughTheIndex(t *testing.T) {
+	s := newShippingFixture(newVaultFixture(t))
+	codec, err := kube.NewCodec()
+	check(t, err)
+	revision, err := s.writeRound(codec, 0, 0, 0)
+	check(t, err)
+	s.fill(codec, 20)
+	s.run(0)
+	s.waitIdle()
+	_, err = s.writeRound(codec, 0, 1, revision)
+	check(t, err)
+	_, err = s.writeRound(codec, 1, 1, 0)
+	check(t, err)
+	s.waitCurrent()
+	check(t, s.cluster.KillAll())
+	for _, m := range s.cluster.Config().Members {
+		check(t, os.RemoveAll(m.DataDir))
+	}
+	list := func(scratch string) string {
+		self, err := os.Executable()
+		check(t, err)
+		c := exec.Command(self, "cluster", "changes", "-n", "shop", "--scratch", scratch, "--config", s.path("salvor.yaml"))
+		c.Env = append(os.Environ(), faultsEnv+"={}")
+		out, _ := c.CombinedOutput() // the members are down
+		return string(out)
+	}
+	isComplete := func(out string) bool {
+		return strings.Contains(out, "web:0 → web:1") && strings.Contains(out, "created Deployment shop/web1")
+	}
+	const unwritable = "/proc"
+	if out := list(unwritable); !isComplete(out) {
+		t.Errorf("with the index, got:\n%s", out)
+	}
+	check(t, filepath.WalkDir(s.path(""), func(path string, _ fs.DirEntry, err error) error {
+		if strings.HasPrefix(filepath.Base(path), vault.IndexPart) {
+			return os.Remove(path)
+		}
+		return err
+	}))
+	if out := list(unwritable); isComplete(out) {
+		t.Errorf("without the index, nothing was downloaded:\n%s", out)
+	}
+	if out := list(t.TempDir()); !isComplete(out) {
+		t.Errorf("without the index, got:\n%s", out)
+	}
+}
+
+// fill adds Secrets that do not compress.
+func (s *shippingFixture) fill(codec *kube.Codec, megabytes int) {
+	inParallel(s.t, megabytes*10, func(i int) error {
+		data := make([]byte, 100_000)
+		rand.Read(data)
+		_, err := s.store(codec, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: fmt.Sprint("s", i)}, Data: map[string][]byte{"a": data}}, 0)
+		return err
+	})
 }
 
 func inParallel(t testing.TB, n int, do func(int) error) {

@@ -145,9 +145,8 @@ func (b *Backup) Part(ctx context.Context, name string, r io.Reader) (catalog.Pa
 var ErrTrailer = i18n.Errorf("the snapshot does not match its own checksum")
 
 // Snapshot is like Part for an etcd snapshot. It fails with ErrTrailer unless its checksum trailer is right.
-func (b *Backup) Snapshot(ctx context.Context, r io.Reader) error {
-	_, err := b.store(ctx, SnapshotPart, r, true)
-	return err
+func (b *Backup) Snapshot(ctx context.Context, r io.Reader) (catalog.Part, error) {
+	return b.store(ctx, SnapshotPart, r, true)
 }
 
 func (b *Backup) store(ctx context.Context, name string, r io.Reader, needsTrailer bool) (catalog.Part, error) {
@@ -185,6 +184,7 @@ func (b *Backup) store(ctx context.Context, name string, r io.Reader, needsTrail
 		}
 	}
 	part.Encoding, part.Plain, part.Sealed, part.Chunks = w.Encoding(), w.Plain(), w.Sealed(), out.chunkDigests
+	part.Frames = w.Frames()
 	b.manifest.Parts = append(b.manifest.Parts, part)
 	return part, nil
 }

@@ -88,6 +88,14 @@ func (o *Opened) Unverified(ctx context.Context, name string) (crypt.Stream, err
 	}{plain, plain, crypt.Closers{sealed, plain}}, nil
 }
 
+// PartAt gives random access to the plaintext of a part that lists its frames. It fetches and verifies only the chunks that it needs.
+func (o *Opened) PartAt(ctx context.Context, p catalog.Part) (*crypt.Pieces, error) {
+	sealed := &crypt.Pieces{Size: p.Sealed.Size, PieceSize: p.Chunk, Load: func(i int) ([]byte, error) {
+		return o.sources.chunk(ctx, p, i, make([]byte, min(p.Chunk, p.Sealed.Size)))
+	}}
+	return crypt.NewReaderAt(sealed, p, o.identities)
+}
+
 // part starts fetching a part's stored bytes.
 func (o *Opened) part(ctx context.Context, name string) (catalog.Part, io.ReadCloser, error) {
 	p, ok := o.Manifest.Part(name)

@@ -118,6 +118,7 @@ const (
 // The parts of a backup. One that was taken through the API has objects instead of a snapshot.
 const (
 	SnapshotPart = "etcd.snapshot"
+	IndexPart    = "etcd.index" // locates the objects in a large snapshot; no restore needs it
 	ObjectsPart  = "objects.jsonl"
 	BundlePart   = "bundle.tar"
 )

@@ -152,7 +152,7 @@ type Member struct {
 
 // Part is one stream of a backup and the object that holds it.
 type Part struct {
-	Name   string `json:"name"`   // "etcd.snapshot", "bundle.tar"
+	Name   string `json:"name"`   // "etcd.snapshot", "etcd.index", "bundle.tar"
 	Object string `json:"object"` // the file name, in the manifest's directory
 	// Encoding lists the transformations in the order they were applied: "zstd", "age".
 	Encoding []string `json:"encoding"`
@@ -160,6 +160,8 @@ type Part struct {
 	Sealed   Digest   `json:"sealed"`
 	Chunk    int64    `json:"chunk"`  // stored bytes per chunk; the last chunk may be shorter
 	Chunks   []string `json:"chunks"` // the SHA-256 of each chunk, in hexadecimal
+	// Frames has the offset in the zstd stream at which each further 8 MiB of the plaintext start a frame. It may be absent.
+	Frames []int64 `json:"frames,omitempty"`
 }
 
 // Digest is the size and SHA-256 of a stream.

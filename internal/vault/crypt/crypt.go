@@ -103,6 +103,10 @@ type Writer struct {
 	sealed *digestWriter
 	zstd   *zstd.Encoder
 	age    io.WriteCloser // nil if the stream is not encrypted
+	// packed counts the compressed bytes. frames has their number at the end of each full frame.
+	packed  *countingWriter
+	frames  []int64
+	inFrame int
 }
 
 // NewWriter returns a Writer that writes to dst. Without recipients the data is only compressed;
@@ -117,8 +121,9 @@ func NewWriter(dst io.Writer, recipients []Recipient) (*Writer, error) {
 		}
 		w.age, inner = a, a
 	}
+	w.packed = &countingWriter{dst: inner}
 	// Two workers and a 4 MiB window keep memory bounded, and zstd -d works without --long.
-	z, err := zstd.NewWriter(inner, zstd.WithEncoderConcurrency(2), zstd.WithWindowSize(4<<20), zstd.WithEncoderCRC(true))
+	z, err := zstd.NewWriter(w.packed, zstd.WithEncoderConcurrency(2), zstd.WithWindowSize(4<<20), zstd.WithEncoderCRC(true))
 	if err != nil {
 		return nil, i18n.Errorf("encrypt: %w", err)
 	}
@@ -127,10 +132,26 @@ func NewWriter(dst io.Writer, recipients []Recipient) (*Writer, error) {
 }
 
 // Write compresses and encrypts p.
-func (w *Writer) Write(p []byte) (int, error) {
+func (w *Writer) Write(p []byte) (written int, _ error) {
 	w.plain.add(p)
-	return w.zstd.Write(p)
+	for written < len(p) {
+		if w.inFrame == FrameSize {
+			if err := w.zstd.Close(); err != nil {
+				return written, err
+			}
+			w.frames, w.inFrame = append(w.frames, w.packed.n), 0
+			w.zstd.Reset(w.packed)
+		}
+		n, err := w.zstd.Write(p[written:min(len(p), written+FrameSize-w.inFrame)])
+		if written, w.inFrame = written+n, w.inFrame+n; err != nil {
+			return written, err
+		}
+	}
+	return written, nil
 }
+
+// Frames returns the offsets in the compressed stream at which the frames after the first one start.
+func (w *Writer) Frames() []int64 { return w.frames }
 
 // Close ends the stream. The digests are final only after Close.
 func (w *Writer) Close() error {

@@ -48,7 +48,7 @@ func encryptPart(t *testing.T, plain []byte, to ...crypt.Recipient) ([]byte, cat
 	if w.Sealed().Size != int64(b.Len()) || w.Plain().Size != int64(len(plain)) {
 		t.Fatalf("counted %d and %d", w.Sealed().Size, w.Plain().Size)
 	}
-	return b.Bytes(), catalog.Part{Name: "p", Encoding: w.Encoding(), Plain: w.Plain(), Sealed: w.Sealed()}
+	return b.Bytes(), catalog.Part{Name: "p", Encoding: w.Encoding(), Plain: w.Plain(), Sealed: w.Sealed(), Frames: w.Frames()}
 }
 
 func decryptPart(b []byte, p catalog.Part, ids ...age.Identity) ([]byte, error) {

@@ -4,19 +4,14 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"path/filepath"
 	"sync"
 	"time"
-
-	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/changes"
@@ -87,7 +82,9 @@ func (r *reading) readStretch(ctx context.Context, s pitr.Stretch, b *base, sinc
 		return hostKeys().Merge(backupKeys()).Decrypt(key, value)
 	}
 	tracker := changes.NewTracker(func(w walstream.Write) (changes.Prior, error) { return b.prior(ctx, w) })
+	var hasObjects, hasRoot bool
 	err := s.Each(ctx, func(c pitr.Change) error {
+		hasObjects, hasRoot = hasObjects || kube.IsObjectKey(c.Key), hasRoot || bytes.HasPrefix(c.Key, []byte(kube.Root))
 		ranges := len(tracker.Ranges)
 		w, tookEffect, err := tracker.Add(c.Write, c.At.UTC())
 		if err != nil || c.At.Before(since) {
@@ -101,6 +98,9 @@ func (r *reading) readStretch(ctx context.Context, s pitr.Stretch, b *base, sinc
 		}
 		return nil
 	})
+	if hasObjects && !hasRoot {
+		return time.Time{}, i18n.Errorf("its objects are under another --etcd-prefix than %s", kube.Root)
+	}
 	return end, err
 }
 
@@ -119,53 +119,4 @@ func (r *reading) distrust(first int, signer string) {
 		r.changes[i].UntrustedSigner = signer
 	}
 	r.notes = append(r.notes, plan.UntrustedWarning(signer))
-}
-
-// base has the values that a stretch of the log replaces. It is downloaded when the first one is needed.
-type base struct {
-	vault   *backup.Vault
-	backup  backup.Candidate
-	scratch string
-	db      *datadir.Lookup
-}
-
-func (b *base) open(ctx context.Context) (err error) {
-	dir, remove, err := durable.MakeTempDir(durable.LargeTempDir(b.scratch), "salvor-changes-")
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, remove()) }() // the open file stays readable
-	fetched, err := b.vault.Fetch(ctx, b.backup, filepath.Join(dir, "snapshot.db"))
-	if err == nil {
-		b.db, err = datadir.OpenLookup(ctx, fetched.Path, 0)
-	}
-	return err
-}
-
-func (b *base) close() {
-	if b.db != nil {
-		b.db.Close()
-	}
-}
-
-var errStop = i18n.Errorf("iteration stopped")
-
-func (b *base) prior(ctx context.Context, w walstream.Write) (p changes.Prior, _ error) {
-	if b.db == nil {
-		if err := b.open(ctx); err != nil {
-			return p, err
-		}
-	}
-	var revision int64
-	err := b.db.Each(ctx, string(w.Key), "", func(kv *mvccpb.KeyValue) error {
-		if bytes.Equal(kv.Key, w.Key) {
-			p.Value, revision = bytes.Clone(kv.Value), kv.ModRevision
-		}
-		return errStop
-	})
-	if errors.Is(err, errStop) {
-		err = nil
-	}
-	p.Rejects = w.Guard >= 0 && w.Guard != revision || w.Delete && revision == 0
-	return p, err
 }
