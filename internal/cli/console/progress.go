@@ -100,6 +100,9 @@ func (s *progress) update(u run.Update) {
 	phase := s.phases.record(u)
 	if u.Event == casefile.EventStarted {
 		s.markRunning(u)
+		if p := u.Progress; p != nil && p.Obstacle != nil {
+			fmt.Fprintf(s.out, "  … %s: %s\n", cluster.PrintableLine(u.Step.Host), cluster.PrintableLine(p.Obstacle.In(s.style.Lang)))
+		}
 	} else {
 		s.markFinished(u.Step.ID)
 		s.printStep(u, phase)

@@ -145,6 +145,12 @@ func (s *sequence) canary(cfg cluster.Config, through string, nodes []cluster.No
 func Canary(cfg cluster.Config, through, caseName string) (Plan, error) {
 	var s sequence
 	s.canary(cfg, through, presentNodes(cfg), caseName)
+	for i, x := range s.steps {
+		if a, ok := x.Action.(action.WalkCanary); ok {
+			a.Brief = true
+			s.steps[i].Action = a
+		}
+	}
 	return Compose(TaskCanary, cfg, caseName, s.steps)
 }
 

@@ -15,3 +15,16 @@ func TestAResumeFencesAgain(t *testing.T) {
 		t.Errorf("got done steps %v, want hold and canary", done)
 	}
 }
+
+func TestAnInterruptEndsOnlyTheRunningCanary(t *testing.T) {
+	var r schedule
+	for _, name := range []string{"over", "running", "next"} {
+		r.plan.Steps = append(r.plan.Steps, plan.Step{ID: plan.StepID("start " + name), Action: action.StartCanary{Name: name}},
+			plan.Step{ID: plan.StepID("end " + name), Action: action.EndCanary{Name: name}})
+	}
+	done := map[plan.StepID]bool{"start over": true, "end over": true}
+	begun := map[plan.StepID]bool{"start over": true, "end over": true, "start running": true}
+	if got := r.dueCleanUps(done, begun); len(got) != 1 || got[0].ID != "end running" {
+		t.Errorf("got %v, want the end of the running one", got)
+	}
+}

@@ -188,6 +188,9 @@ func (r *Runner) runSteps(ctx context.Context, done map[plan.StepID]bool) error 
 			if failure == nil && ctx.Err() != nil {
 				failure = i18n.Errorf("interrupted: %w", ctx.Err())
 			}
+			if ctx.Err() != nil {
+				r.cleanUp(ctx, done, begun)
+			}
 			var stopped *Stopped
 			if errors.As(failure, &stopped) && ctx.Err() == nil && r.plan.OnlyStarts() && r.undoStops(ctx, done, begun) {
 				stopped.advice = i18n.Textf("what the plan had stopped runs again: fix the cause, then run `salvor recover`")

@@ -31,9 +31,7 @@ func do(ctx context.Context, raw json.RawMessage, progress func(transport.Progre
 	if err != nil {
 		return nil, err
 	}
-	return action.Do(ctx, permit.Grant(), env, a, func(done, total int64, unit transport.Unit) {
-		progress(transport.Progress{Done: done, Total: total, Unit: unit})
-	})
+	return action.Do(ctx, permit.Grant(), env, a, progress)
 }
 
 // performOn makes a host perform an action. Its step must already be journaled.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -95,13 +96,20 @@ func (c *Client) PauseImage(ctx context.Context) (string, error) {
 	if name := c.SandboxImage(ctx); name != "" {
 		return name, nil
 	}
+	return c.StoredPauseImage(ctx)
+}
+
+var pauseImage = regexp.MustCompile(`(^|[/-])pause(-(amd|arm)64)?:[^/]+$`)
+
+// StoredPauseImage returns a sandbox image that the runtime has, whichever one it is set to use.
+func (c *Client) StoredPauseImage(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	r, err := cri.NewImageServiceClient(c.conn).ListImages(ctx, &cri.ListImagesRequest{})
 	found := ""
 	for _, i := range r.GetImages() {
 		for _, tag := range i.RepoTags {
-			if strings.Contains(tag, "pause") && (found == "" || i.Pinned) {
+			if pauseImage.MatchString(tag) && (found == "" || i.Pinned) {
 				found = tag
 			}
 		}

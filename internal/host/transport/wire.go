@@ -124,6 +124,8 @@ type Progress struct {
 	Total int64  `json:"total,omitempty"`
 	Unit  Unit   `json:"unit,omitempty"`
 	Note  string `json:"note,omitempty"`
+	// Obstacle is what has begun to hold up the call, if anything has.
+	Obstacle *i18n.Text `json:"obstacle,omitempty"`
 }
 
 // envelope wraps the parameters of every call on the wire.

@@ -108,9 +108,13 @@ type Env struct {
 }
 
 // Progress receives the progress of a long action.
-type Progress func(done, total int64, unit transport.Unit)
+type Progress func(transport.Progress)
 
-func (p Progress) bytes(done, total int64) { p(done, total, transport.Bytes) }
+func (p Progress) count(done, total int64, unit transport.Unit) {
+	p(transport.Progress{Done: done, Total: total, Unit: unit})
+}
+
+func (p Progress) bytes(done, total int64) { p.count(done, total, transport.Bytes) }
 
 // Decode decodes the JSON of an action of the given kind.
 func Decode(kind Kind, data []byte) (Action, error) {
@@ -145,7 +149,7 @@ func Do(ctx context.Context, by permit.Permit, env Env, a Action, progress Progr
 		return nil, i18n.Errorf("actions can only be performed by a plan runner")
 	}
 	if progress == nil {
-		progress = func(int64, int64, transport.Unit) {}
+		progress = func(transport.Progress) {}
 	}
 	if err := env.checkStart(ctx, a); err != nil {
 		return nil, err

@@ -115,7 +115,7 @@ func (EndCanary) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
 func (a EndCanary) Traits() Traits {
-	return Traits{Queries: cluster.RoleAPIServer, Optional: AlwaysOptional, Group: a.Name}
+	return Traits{Queries: cluster.RoleAPIServer, Optional: AlwaysOptional, Group: a.Name, CleansUp: true}
 }
 
 // Text implements Action.

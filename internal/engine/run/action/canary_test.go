@@ -15,6 +15,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/canary"
@@ -209,6 +210,27 @@ func TestLayerToRestart(t *testing.T) {
 		if got := (WalkCanary{Turn: turn}).layerToRestart(x.broken, x.long); got != x.want {
 			t.Errorf("%s broken for %s: got %q, want %q", x.broken, x.long, got, x.want)
 		}
+	}
+}
+
+func TestBriefCanaryEndsAfterItsLastRestart(t *testing.T) {
+	for broken, limit := range map[kube.Layer]time.Duration{kube.LayerDNS: 2*layerTimeout + restartStagger, kube.LayerProxy: 3*layerTimeout + 1} {
+		a := WalkCanary{Turn: 1, Brief: true}
+		if a.givesUp(broken, limit-1) || !a.givesUp(broken, limit) || (WalkCanary{}).givesUp(broken, walkTimeout) {
+			t.Errorf("%s: want only a brief canary to give up, after %s", broken, limit)
+		}
+	}
+}
+
+func TestBrokenLayerIsReportedOnce(t *testing.T) {
+	var told []string
+	w := walker{layers: map[kube.Layer]layerState{kube.LayerDNS: {brokenSince: time.Now().Add(-noticeTime)}},
+		progress: func(p transport.Progress) { told = append(told, p.Obstacle.String()) }}
+	for _, layer := range []kube.Layer{kube.LayerProxy, kube.LayerDNS, kube.LayerDNS} {
+		w.noteFailure(canary.Result{Broken: layer, Why: "no such host"})
+	}
+	if len(told) != 1 || !strings.HasSuffix(told[0], "dns: no such host") {
+		t.Errorf("got %q, want one line about DNS", told)
 	}
 }
 

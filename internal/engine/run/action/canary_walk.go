@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -26,6 +25,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
@@ -46,6 +46,8 @@ type WalkCanary struct {
 	Turn int `json:"turn,omitempty"`
 	// AwaitsNode is true if the node has just been repaired, and may need a moment to become Ready.
 	AwaitsNode bool `json:"awaitsNode,omitempty"`
+	// Brief is true if no recovery has preceded the test. It then ends once a restart has not helped.
+	Brief bool `json:"brief,omitempty"`
 }
 
 // CanaryWalked is the result of WalkCanary.
@@ -83,11 +85,13 @@ const (
 	layerTimeout   = 35 * time.Second
 	restartStagger = 5 * time.Second
 	walkTimeout    = 4 * time.Minute
+	// noticeTime is how long a layer may fail before the operator is told, because a new Service takes a moment.
+	noticeTime = 5 * time.Second
 	// readyTimeout is how long a kubelet that works needs to report its node as Ready.
 	readyTimeout = 30 * time.Second
 )
 
-func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
+func (a WalkCanary) do(ctx context.Context, env Env, progress Progress) (any, error) {
 	n, err := env.node()
 	if err != nil {
 		return nil, err
@@ -117,42 +121,107 @@ func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		return nil, err
 	}
 	defer os.Remove(a.Program)
-	var reconnect sync.Once
-	brokenSince, restarted := map[kube.Layer]time.Time{}, map[kube.Layer]bool{}
-	var noSandbox error
-	var restartedAt time.Time
-	err = retry(ctx, walkTimeout, func(attemptCtx context.Context) error {
-		result, err := a.walk(attemptCtx, c, n)
-		// Waiting does not help if a restart of the network's pods has not, or if there are none.
-		if noSandbox = nil; result.Broken == kube.LayerNetwork && restarted[kube.LayerNetwork] {
-			noSandbox = a.sandboxFailure(attemptCtx, n, restartedAt)
-		}
-		if noSandbox != nil {
+	w := walker{WalkCanary: a, env: env, node: n, api: c, progress: progress, layers: map[kube.Layer]layerState{}}
+	err = retry(ctx, walkTimeout, func(attempt context.Context) error { return w.try(ctx, attempt) })
+	if err = cmp.Or(w.hopeless, err); err == nil {
+		env.recordNetwork(ctx)
+	}
+	return w.out, err
+}
+
+// walker is a WalkCanary in progress.
+type walker struct {
+	WalkCanary
+	env      Env
+	node     cluster.Node
+	api      *client.Client
+	progress Progress
+
+	out         CanaryWalked
+	layers      map[kube.Layer]layerState
+	reconnected bool
+	// restartedAt is when a layer's pods were last restarted.
+	restartedAt time.Time
+	// hopeless is a failure that waiting does not cure.
+	hopeless error
+}
+
+type layerState struct {
+	brokenSince         time.Time
+	reported, restarted bool
+}
+
+// try asks the canary once, and restarts what has failed for too long. It returns nil if another try is pointless.
+func (w *walker) try(ctx, attempt context.Context) error {
+	result, err := w.walk(attempt, w.api, w.node)
+	// Waiting does not help if a restart of the network's pods has not, or if there are none.
+	if result.Broken == kube.LayerNetwork && w.layers[kube.LayerNetwork].restarted {
+		if w.hopeless = w.sandboxFailure(attempt, w.node, w.restartedAt); w.hopeless != nil {
 			return nil
 		}
-		if result.Name != "" { // this host can reach a healthy pod
-			reconnect.Do(func() { out.Restarted = append(out.Restarted, env.reconnect(ctx, c, n)...) })
-		}
-		out.Way = result.Way
-		if err != nil || result.Broken == "" {
-			return err
-		}
-		if result.Partly && result.Broken == kube.LayerProxy { // this node's proxy works, so the fault is on another node
-			delete(brokenSince, result.Broken)
-		}
-		brokenSince[result.Broken] = cmp.Or(brokenSince[result.Broken], time.Now())
-		layer := a.layerToRestart(result.Broken, time.Since(brokenSince[result.Broken]))
-		if layer != "" && !restarted[layer] {
-			var pods []string
-			pods, err = env.restartLayer(ctx, layer, result.IngressNamespace)
-			restarted[layer], out.Restarted = true, append(out.Restarted, pods...)
-			if len(pods) > 0 {
-				restartedAt = time.Now()
-			}
-		}
-		return errors.Join(i18n.Errorf("the canary is stuck at %s: %s (restarted: %v)", result.Broken, result.Explain(), out.Restarted), err)
-	})
-	return out, cmp.Or(noSandbox, err)
+	}
+	if result.Name != "" && !w.reconnected { // this host can reach a healthy pod
+		w.reconnected, w.out.Restarted = true, append(w.out.Restarted, w.env.reconnect(ctx, w.api, w.node)...)
+	}
+	w.out.Way = result.Way
+	if err != nil || result.Broken == "" {
+		return err
+	}
+	brokenFor := w.noteFailure(result)
+	if layer := w.layerToRestart(result.Broken, brokenFor); layer != "" && !w.layers[layer].restarted {
+		err = w.restart(ctx, layer, result.IngressNamespace)
+	}
+	err = errors.Join(i18n.Errorf("the canary is stuck at %s: %s (restarted: %v)", result.Broken, result.Explain(), w.out.Restarted), err)
+	if w.givesUp(result.Broken, brokenFor) {
+		w.hopeless = err
+		return nil
+	}
+	return err
+}
+
+// noteFailure returns how long a layer has been broken, and tells the operator once.
+func (w *walker) noteFailure(result canary.Result) time.Duration {
+	state := w.layers[result.Broken]
+	// If only some requests fail, this node's proxy works, and the fault is on another node.
+	if state.brokenSince.IsZero() || result.Partly && result.Broken == kube.LayerProxy {
+		state.brokenSince = time.Now()
+	}
+	if !state.reported && time.Since(state.brokenSince) >= noticeTime {
+		state.reported = true
+		w.progress(transport.Progress{Obstacle: new(i18n.Textf("the canary is waiting for %s: %s", result.Broken, result.Explain()))})
+	}
+	w.layers[result.Broken] = state
+	return time.Since(state.brokenSince)
+}
+
+func (w *walker) restart(ctx context.Context, layer kube.Layer, ingressNamespace string) error {
+	pods, err := w.env.restartLayer(ctx, layer, ingressNamespace)
+	state := w.layers[layer]
+	state.restarted = true
+	w.layers[layer], w.out.Restarted = state, append(w.out.Restarted, pods...)
+	if len(pods) > 0 {
+		w.restartedAt = time.Now()
+	}
+	return err
+}
+
+// givesUp reports whether the last restart that could cure a layer has had its time.
+func (a WalkCanary) givesUp(broken kube.Layer, brokenFor time.Duration) bool {
+	last := a.layerToRestart(broken, walkTimeout)
+	return a.Brief && a.layerToRestart(broken, brokenFor-layerTimeout) == last
+}
+
+// recordNetwork notes that the runtime's network works. Without the note, a diagnosis only asks for another canary.
+func (env Env) recordNetwork(ctx context.Context) {
+	runtime, err := env.runtime(ctx)
+	if err != nil {
+		return
+	}
+	defer runtime.Close()
+	if name := runtime.Network(ctx).Name; name != "" {
+		h, _ := env.Config.Host(env.Host)
+		_ = durable.WriteFile(cri.TriedNetworkFile(h), []byte(name), 0o600)
+	}
 }
 
 // sandboxFailure returns the error with which the kubelet has kept failing to give the canary a sandbox since a time.

@@ -69,7 +69,7 @@ func (w *learnerWatch) advanced(ctx context.Context) bool {
 	}
 	w.refreshGoal(ctx)
 	if m.Host == w.env.Host && w.snapshotGrew(incomingBytes(m)) {
-		w.report(w.partial, max(w.partial, w.goal.DBSize), transport.Bytes)
+		w.report.count(w.partial, max(w.partial, w.goal.DBSize), transport.Bytes)
 		return true
 	}
 	s, err := w.env.statusOf(ctx, m)
@@ -77,7 +77,7 @@ func (w *learnerWatch) advanced(ctx context.Context) bool {
 		return false
 	}
 	w.applied = s.AppliedIndex
-	w.report(int64(w.applied), int64(max(w.goal.Index, w.applied)), transport.Entries)
+	w.report.count(int64(w.applied), int64(max(w.goal.Index, w.applied)), transport.Entries)
 	return true
 }
 

@@ -72,8 +72,8 @@ func TestIntegrationReceivingASnapshotIsProgress(t *testing.T) {
 	start(learner, "--name=m2", "--initial-advertise-peer-urls="+learner.PeerURLs[0], "--initial-cluster-state=existing",
 		"--initial-cluster="+cluster.InitialCluster(m.env.Config.Members))
 	promote := PromoteLearner{Through: "m1", Name: "m2", PeerURLs: learner.PeerURLs}
-	_, err = Do(t.Context(), permit.Grant(), m.env, promote, func(_, _ int64, unit transport.Unit) {
-		sawBytes.CompareAndSwap(false, unit == transport.Bytes)
+	_, err = Do(t.Context(), permit.Grant(), m.env, promote, func(p transport.Progress) {
+		sawBytes.CompareAndSwap(false, p.Unit == transport.Bytes)
 	})
 	if err != nil || !sawBytes.Load() {
 		t.Errorf("got %v and progress in bytes = %t, want a promotion after such progress", err, sawBytes.Load())

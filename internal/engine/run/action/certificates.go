@@ -151,7 +151,7 @@ func (a RenewCertificates) generate(progress Progress) error {
 			}
 			files = append(files, f)
 		}
-		progress(int64(i+1), int64(len(a.Files)), "files")
+		progress.count(int64(i+1), int64(len(a.Files)), "files")
 	}
 	if err := install.Stage(files, a.StagingDir); err != nil {
 		return err

@@ -80,7 +80,7 @@ func (a IssueCertificates) do(_ context.Context, _ Env, progress Progress) (any,
 		if err := durable.WriteFile(a.path(r), append(p.Cert, p.Key...), 0o600); err != nil {
 			return nil, err
 		}
-		progress(int64(i+1), int64(len(a.Files)), "files")
+		progress.count(int64(i+1), int64(len(a.Files)), "files")
 	}
 	return note{"the certificates are issued"}, nil
 }

@@ -215,7 +215,7 @@ func TestRenewalKilledBetweenAKeyAndItsCertificate(t *testing.T) {
 	t.Parallel()
 	x := newExpired(t)
 	cert, key := x.read("pki/server.crt"), x.read("pki/server.key")
-	if err := x.do.generate(func(int64, int64, transport.Unit) {}); err != nil {
+	if err := x.do.generate(func(transport.Progress) {}); err != nil {
 		t.Fatal(err)
 	}
 	files, err := readList(x.do.StagingDir)

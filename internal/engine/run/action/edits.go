@@ -104,7 +104,7 @@ func (a EditObjects) do(ctx context.Context, env Env, progress Progress) (any, e
 		if err := retry(ctx, editTimeout, func(ctx context.Context) error { return out.apply(ctx, c, e) }); err != nil {
 			return nil, i18n.Errorf("%s %s: %w", e.Op, e.Object, err)
 		}
-		progress(int64(i+1), int64(len(a.Edits)), "objects")
+		progress.count(int64(i+1), int64(len(a.Edits)), "objects")
 	}
 	return out, nil
 }

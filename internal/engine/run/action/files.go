@@ -74,7 +74,7 @@ func (a PutFiles) do(ctx context.Context, env Env, progress Progress) (any, erro
 	if err := env.prepareToWrite(ctx); err != nil {
 		return nil, err
 	}
-	out, err := install.Put(a.Files, a.From, a.Aside, func(n int) { progress(int64(n), int64(len(a.Files)), "files") })
+	out, err := install.Put(a.Files, a.From, a.Aside, func(n int) { progress.count(int64(n), int64(len(a.Files)), "files") })
 	if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ func newTestHost(t *testing.T, n cluster.Node, members ...cluster.Member) testHo
 	return testHost{t, Env{CaseDir: filepath.Join(t.TempDir(), "case"), Config: cluster.Config{Members: members, Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{n}}}}}
 }
 
-func ignoreProgress(int64, int64, transport.Unit) {}
+func ignoreProgress(transport.Progress) {}
 
 func (m testHost) must(err error) {
 	m.Helper()
@@ -81,8 +81,8 @@ func (m testHost) counts(a Action, want string) any {
 	m.Helper()
 	ctx := wait.Context(m)
 	var reported []string
-	result, err := a.do(ctx, m.env, func(done, total int64, unit transport.Unit) {
-		reported = append(reported, fmt.Sprintf("%d/%d %s", done, total, unit))
+	result, err := a.do(ctx, m.env, func(p transport.Progress) {
+		reported = append(reported, fmt.Sprintf("%d/%d %s", p.Done, p.Total, p.Unit))
 	})
 	m.must(err)
 	m.same("progress", strings.Join(reported, ", "), want)

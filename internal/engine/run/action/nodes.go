@@ -102,7 +102,7 @@ func (a AwaitNodes) do(ctx context.Context, env Env, progress Progress) (any, er
 		// Nodes that were down before get a short time to come back, unless all are required.
 		waitForOld := len(readiness.Before) > 0 && (a.All || time.Since(local) < longDownTimeout)
 		if len(readiness.Missing) > 0 || waitForOld {
-			progress(int64(len(readiness.Ready)), int64(len(a.Nodes)), "nodes")
+			progress.count(int64(len(readiness.Ready)), int64(len(a.Nodes)), "nodes")
 			return i18n.Join(slices.Concat(readiness.MissingText, readiness.BeforeText), "; ").Err()
 		}
 		e, err := checkEndpoints(ctx, c, a.URLs)

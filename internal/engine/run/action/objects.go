@@ -59,7 +59,7 @@ func (a MakeObjects) do(ctx context.Context, env Env, progress Progress) (any, e
 		return nil, err
 	}
 	defer c.Close()
-	return apiwrite.Create(ctx, c, a.Work, func(n int) { progress(int64(n), int64(len(a.Objects)), "objects") })
+	return apiwrite.Create(ctx, c, a.Work, func(n int) { progress.count(int64(n), int64(len(a.Objects)), "objects") })
 }
 
 // KindTakeObjectsBack is the Kind of TakeObjectsBack.
@@ -106,5 +106,5 @@ func (a TakeObjectsBack) do(ctx context.Context, env Env, progress Progress) (an
 		return nil, err
 	}
 	defer c.Close()
-	return apiwrite.Undo(ctx, c, a.Work, func(n int) { progress(int64(n), int64(len(a.Objects)), "objects") })
+	return apiwrite.Undo(ctx, c, a.Work, func(n int) { progress.count(int64(n), int64(len(a.Objects)), "objects") })
 }

@@ -61,7 +61,7 @@ func (env Env) restartIfPodsStuck(ctx context.Context, timeout time.Duration, pr
 		}
 		stuck = StuckPods(list)
 		if len(stuck) > 0 {
-			progress(int64(len(list)-len(stuck)), int64(len(list)), "pods")
+			progress.count(int64(len(list)-len(stuck)), int64(len(list)), "pods")
 			return i18n.Errorf("pods are not ready although their containers are: %s", strings.Join(stuck, ", "))
 		}
 		return nil

@@ -36,8 +36,8 @@ func (r realAPI) testStuckPods() {
 	r.waitsFor(RestartKubelet{OnlyIfPodsStuck: true}, "list the pods on "+r.name+": pods are not ready although their containers are: "+r.name+"/held")
 	ctx := wait.Context(r)
 	looks := 0
-	got, err := r.env.restartIfPodsStuck(ctx, -time.Second, func(done, total int64, _ transport.Unit) {
-		r.same("pods that are not stuck, and all pods", []int64{done, total}, []int64{3, 4})
+	got, err := r.env.restartIfPodsStuck(ctx, -time.Second, func(p transport.Progress) {
+		r.same("pods that are not stuck, and all pods", []int64{p.Done, p.Total}, []int64{3, 4})
 		if looks++; looks == 2 { // the new kubelet has seen it
 			r.send(http.MethodPatch, held.Path()+"/status", `{"status":{%s}}`, readiness("True", "True"))
 		}

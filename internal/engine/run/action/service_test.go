@@ -120,8 +120,8 @@ func (r realAPI) testAwaitNodes() {
 	a := AwaitNodes{Nodes: []string{"cp-1", "w-new"}, APIServers: 3, URLs: []string{r.server.URL}}
 	ctx := wait.Context(r)
 	var told []string
-	got, err := a.do(ctx, r.env, func(done, total int64, _ transport.Unit) {
-		told = append(told, fmt.Sprint(done, " of ", total))
+	got, err := a.do(ctx, r.env, func(p transport.Progress) {
+		told = append(told, fmt.Sprint(p.Done, " of ", p.Total))
 		r.renew("w-new", time.Now().Add(time.Hour))
 	})
 	r.must(err)

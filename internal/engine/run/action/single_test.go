@@ -124,7 +124,7 @@ func TestIntegrationMaintenanceOfOneMember(t *testing.T) {
 	defer c.Close()
 	m.must(retry(t.Context(), leaderTimeout, func(ctx context.Context) error {
 		told := int64(0)
-		w := learnerWatch{env: m.env, name: "m1", through: c, report: func(done, _ int64, _ transport.Unit) { told = done }}
+		w := learnerWatch{env: m.env, name: "m1", through: c, report: func(p transport.Progress) { told = p.Done }}
 		if !w.advanced(ctx) || told != int64(w.applied) || w.advanced(ctx) {
 			return fmt.Errorf("got index %d and progress %d, want one advance to the same index", w.applied, told)
 		}

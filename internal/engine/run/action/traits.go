@@ -49,6 +49,8 @@ type Traits struct {
 	Boots bool
 	// Group names a set of steps that count only together. If one is not done, a resume repeats all.
 	Group string
+	// CleansUp is true if the action removes what the other steps of its group have created. It runs even after an interrupt.
+	CleansUp bool
 }
 
 // Process identifies a control plane process on the step's host.
