@@ -9,6 +9,12 @@ type Workloads struct {
 	UsesPodNetwork bool `json:"usesPodNetwork,omitempty"`
 	// DropsForwarded is true if pods have IPv4 addresses, and the kernel does not forward their packets.
 	DropsForwarded bool `json:"dropsForwarded,omitempty"`
+	// MissingPlugin is the error that the next pod will get, if the runtime's network needs a plugin that is not installed.
+	MissingPlugin string `json:"missingPlugin,omitempty"`
+	// UntriedNetwork is the runtime's network, if it has replaced the one of all the node's pods, and no canary has used it.
+	UntriedNetwork string `json:"untriedNetwork,omitempty"`
+	// SystemPodsSince is when the oldest of the node's pods in kube-system was created, apart from the static ones.
+	SystemPodsSince time.Time `json:"systemPodsSince,omitzero"`
 	// Sandboxes has the last failure of each node that gives pods no sandbox. Only an administrator learns of other nodes.
 	Sandboxes []SandboxFailure `json:"sandboxes,omitempty"`
 	// AddOns lists the pods of the network, Service and DNS add-ons that fail, or that may explain a failed request.

@@ -27,6 +27,9 @@ func TestHealthyMeansThatPodsWork(t *testing.T) {
 	cutOffBehindPolicy := withPods()
 	own := &cutOffBehindPolicy.Node("m2").Objects.Value.Workloads.Value
 	own.HasPolicies, own.FromPods = true, cluster.NodeRequest{Address: "10.96.0.10", Error: "i/o timeout"}
+	replacedNetwork, lostPlugin := withPods(), withPods()
+	replacedNetwork.Node("m2").Objects.Value.Workloads.Value.UntriedNetwork = "multus"
+	lostPlugin.Node("m2").Objects.Value.Workloads.Value.MissingPlugin = `failed to find plugin "multus" in path [/opt/cni/bin]`
 	crashes := func(link cluster.LinkName, node string) func(*cluster.Workloads) {
 		return func(x *cluster.Workloads) {
 			x.AddOns = []cluster.AddOnPod{{Link: link, Pod: "net/agent-1", Node: node, Failure: "CrashLoopBackOff", Error: "bad subnet"}}
@@ -52,6 +55,8 @@ func TestHealthyMeansThatPodsWork(t *testing.T) {
 		}), diagnose.Healthy, "nothing to recover", ""},
 		"a policy may hide that one node's pods are cut off": {cutOffBehindPolicy, diagnose.Unreachable, "", "salvor diagnose --verbose"},
 		"a policy may hide that DNS is down":                 {withPods().EachWorkloads(behindPolicy), diagnose.Unreachable, "", "salvor diagnose --verbose"},
+		"no pod has used a node's new network":               {replacedNetwork, diagnose.Unreachable, "", "salvor diagnose --verbose"},
+		"an idle node lacks a plugin":                        {lostPlugin, diagnose.Degraded, "hm2: pods get no sandbox: failed to find", "salvor cluster changes"},
 		"the DNS Service is deleted": {withPods().EachWorkloads(func(x *cluster.Workloads) {
 			x.DNSService, x.DNS.Error, x.DNSPods = "", "i/o timeout", cluster.Known[[]cluster.NodeRequest]{}
 		}), diagnose.Degraded, "which no Service has", "salvor cluster changes"},

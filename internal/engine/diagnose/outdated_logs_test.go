@@ -268,6 +268,19 @@ func TestAnOldTokenIsNoOutage(t *testing.T) {
 	}
 }
 
+func TestRestartedSystemPodsEndTheTokenOutage(t *testing.T) {
+	for m2, want := range map[time.Duration]rules.Code{time.Minute: rules.TokenOutdated, time.Hour: rules.TokenRejected} {
+		w := withPods().Logged("m1", "kube-apiserver", cluster.CauseTokenSignature, 60)
+		for n, ago := range map[string]time.Duration{"m1": time.Minute, "m2": m2, "m3": time.Minute} {
+			w.Started(n, "kube-apiserver", 10*time.Minute)
+			w.Node(n).Objects.Value.Workloads.Value.SystemPodsSince = w.Facts.At.Add(-ago)
+		}
+		if got := diagnose.Diagnose(w.Facts).Alarms(); len(got) != 1 || got[0].Code != want {
+			t.Errorf("a pod that is %s old: got %v, want %s", m2, got, want)
+		}
+	}
+}
+
 func TestLogLineEndsWhenItsCauseIsFixed(t *testing.T) {
 	for changed, want := range map[time.Duration]cluster.State{-time.Minute: cluster.StateHeld, time.Minute: cluster.StateStopped} {
 		w := stories.HealthyControlPlane().Dead("m2")

@@ -109,7 +109,7 @@ func (v verifier) firstFailure(name string, nodes []chain.Node) (c casefile.Chec
 	for _, n := range nodes {
 		if i := slices.IndexFunc(n.Links, func(l chain.Link) bool { return l.State != chain.Working }); i >= 0 && !found {
 			why := i18n.Textf("%s was not seen to work", n.Links[i].Name)
-			if n.Links[i].Filtered {
+			if n.Links[i].Filtered || n.Links[i].Untried {
 				why = n.Links[i].Why
 			}
 			return unknown(name, about(n.Host, why)), true

@@ -1,6 +1,8 @@
 package logscan
 
 import (
+	"cmp"
+	"fmt"
 	"net/netip"
 	"regexp"
 	"strconv"
@@ -24,11 +26,12 @@ var (
 	plainError = regexp.MustCompile(`\[(?:ERROR|FATAL)\]|[Ff]ailed to (?:list|watch)`)
 	apiAccess  = regexp.MustCompile(`Unauthorized|asked for the client to provide credentials|x509: `)
 
-	staleBridge    = regexp.MustCompile(`"([\w.-]+)" already has an IP address different from`)
-	failedPlugin   = regexp.MustCompile(`plugin type="([\w.-]+)".* failed \(add\)`)
-	missingPlugin  = regexp.MustCompile(`failed to find plugin "([\w.-]+)" in path \[(/[^\] ]+)`)
-	exhaustedRange = regexp.MustCompile(`no IP addresses available in range set: ([\da-f.:]+)-([\da-f.:]*[\da-f])`)
-	lostSnapshot   = regexp.MustCompile(`(?:parent snapshot|missing parent|snapshot \S+ does not exist).*not found|snapshots/\d+\S*: no such file|target snapshot \S+ already exists`)
+	staleBridge         = regexp.MustCompile(`"([\w.-]+)" already has an IP address different from`)
+	failedPlugin        = regexp.MustCompile(`plugin type="([\w.-]+)".* failed \(add\)`)
+	missingPlugin       = regexp.MustCompile(`failed to find plugin "([\w.-]+)" in path \[(/[^\] ]+)`)
+	exhaustedRange      = regexp.MustCompile(`no IP addresses available in range set: ([\da-f.:]+)-([\da-f.:]*[\da-f])`)
+	missingSandboxImage = regexp.MustCompile(`failed to get sandbox image "(\w[\w-]*[.:][\w.:-]+/[\w./-]+:[\w.-]+)": failed to pull`)
+	lostSnapshot        = regexp.MustCompile(`(?:parent snapshot|missing parent|snapshot \S+ does not exist).*not found|snapshots/\d+\S*: no such file|target snapshot \S+ already exists`)
 )
 
 // SandboxFailures returns one failure for each time that a kubelet's log says it could not create a sandbox.
@@ -64,8 +67,18 @@ func MissingPlugin(message string) (name, dir string) {
 	return "", ""
 }
 
-// FailedPlugin returns the type of the CNI plugin that has failed to add a pod, or "".
-func FailedPlugin(message string) string { return firstGroup(failedPlugin, message) }
+// MissingPluginError returns the error with which a runtime fails if none of its directories has a CNI plugin.
+func MissingPluginError(name string, dirs []string) string {
+	return fmt.Sprintf("failed to find plugin %q in path %s", name, dirs)
+}
+
+// FailedPlugin returns the type of the CNI plugin that cannot add a pod, or "".
+func FailedPlugin(message string) string {
+	return cmp.Or(firstGroup(failedPlugin, message), firstGroup(missingPlugin, message))
+}
+
+// MissingSandboxImage returns the sandbox image that containerd cannot pull, or "". It omits a short name and a digest.
+func MissingSandboxImage(message string) string { return firstGroup(missingSandboxImage, message) }
 
 // StaleBridge returns the bridge that still has an address from an earlier pod network, or "".
 func StaleBridge(message string) string { return firstGroup(staleBridge, message) }

@@ -65,6 +65,21 @@ func TestMissingPluginIsLinked(t *testing.T) {
 	}
 }
 
+func TestStoredSandboxImageGetsTheWantedName(t *testing.T) {
+	const stored = "registry.k8s.io/pause:3.10"
+	n := newNode(t)
+	for wanted, want := range map[string]string{
+		"k8s.gcr.io/pause:3.6": "tag the image " + stored + " as k8s.gcr.io/pause:3.6", "mirror:5000/k8s/pause:3.6": "tag the image " + stored + " as mirror:5000/k8s/pause:3.6",
+		stored: "", "pause:3.6": "", "k8s.gcr.io/pause@sha256:0a": "", "--all": "",
+	} {
+		trouble := n.kubeletTrouble(cluster.LinkPodNetwork, `failed to start sandbox: failed to get sandbox image "`+wanted+`": failed to pull image`)
+		d := draft{Remedy: cluster.Remedy{Trouble: trouble}, host: n.Host, pauseImage: func() (string, error) { return stored, nil }}
+		if d.correctPodNetwork(trouble.Suspects[0]); d.Summary() != want {
+			t.Errorf("%s: got %q, want %q", wanted, d.Summary(), want)
+		}
+	}
+}
+
 func TestOnlyLeakedAddressesAreReleased(t *testing.T) {
 	n := newNode(t)
 	for name, owner := range map[string]string{"pods/10.244.1.2": "running\r\neth0", "pods/10.244.1.3": "gone\r\neth0", "pods/10.244.1.4": "",

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -27,6 +28,9 @@ func (d *draft) correctPodNetwork(p cluster.Program) {
 	}
 	if first, last := logscan.ExhaustedRange(evidence); first.IsValid() {
 		d.releaseLeakedAddresses(p, first, last)
+	}
+	if name := logscan.MissingSandboxImage(evidence); name != "" && d.Trouble.Link == cluster.LinkPodNetwork {
+		d.tagSandboxImage(p, name)
 	}
 	if strings.Contains(evidence, forwarding) {
 		d.setSysctl(p, forwarding, "1", "0")
@@ -55,15 +59,33 @@ func (d *draft) linkPlugin(p cluster.Program, name, dir string) {
 	d.Manual = append(d.Manual, i18n.Textf("Install the CNI plugin %s into %s, from its package or from another node.", name, dir))
 }
 
-// sandboxIDs returns the IDs of all sandboxes that the host's runtime knows.
-func sandboxIDs(ctx context.Context, h setup.Host) ([]string, error) {
-	n, _ := h.Config.Node(h.Name)
-	c, err := cri.Dial(ctx, n.Socket())
-	if err != nil {
-		return nil, err
+// tagSandboxImage gives the node's own sandbox image the name that containerd cannot pull. All its versions do the same.
+func (d *draft) tagSandboxImage(p cluster.Program, wanted string) {
+	stored, err := d.pauseImage()
+	if err != nil || stored == wanted {
+		return
 	}
-	defer c.Close()
-	return c.SandboxIDs(ctx)
+	d.run(p, i18n.Textf("tag the image %s as %s", stored, wanted), cluster.HostCommand{Run: d.ctrImages("tag", "--force", stored, wanted), Undo: d.ctrImages("rm", wanted)})
+	d.Warnings = append(d.Warnings, i18n.Textf("containerd is set to use the sandbox image %s. If that is a mistake, correct its configuration afterwards.", wanted))
+}
+
+// ctrImages returns a command of containerd for the images of Kubernetes.
+func (d *draft) ctrImages(args ...string) []string {
+	n, _ := d.host.Config.Node(d.host.Name)
+	return append([]string{"ctr", "-a", strings.TrimPrefix(n.Socket(), "unix://"), "-n", "k8s.io", "images"}, args...)
+}
+
+// fromRuntime returns a function that asks the host's runtime, once.
+func fromRuntime[T any](ctx context.Context, h setup.Host, ask func(*cri.Client, context.Context) (T, error)) func() (T, error) {
+	return sync.OnceValues(func() (none T, _ error) {
+		n, _ := h.Config.Node(h.Name)
+		c, err := cri.Dial(ctx, n.Socket())
+		if err != nil {
+			return none, err
+		}
+		defer c.Close()
+		return ask(c, ctx)
+	})
 }
 
 // releaseLeakedAddresses moves aside the reservations of the host-local IPAM plugin for sandboxes that no longer exist. It

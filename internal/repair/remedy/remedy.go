@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
 
@@ -24,9 +25,10 @@ type draft struct {
 	// issued lists the files that are different each time they are drafted.
 	issued []string
 	stored func(prefix string) (stored, error)
-	// manager returns systemd's own environment, and sandboxes the IDs of the runtime's sandboxes.
-	manager   func() []string
-	sandboxes func() ([]string, error)
+	// manager returns systemd's own environment, sandboxes the IDs of the runtime's sandboxes, and pauseImage an image for those.
+	manager    func() []string
+	sandboxes  func() ([]string, error)
+	pauseImage func() (string, error)
 }
 
 // Propose returns the remedy for a trouble, and the new files, which may contain secrets. The result is
@@ -58,7 +60,7 @@ const (
 func propose(ctx context.Context, h setup.Host, t cluster.Trouble, data func(prefix string) (stored, error)) (cluster.Remedy, []setup.Item) {
 	empty := draft{Remedy: cluster.Remedy{Trouble: t}, host: h, stored: data,
 		manager:   sync.OnceValue(func() []string { return managerEnvironment(ctx) }),
-		sandboxes: sync.OnceValues(func() ([]string, error) { return sandboxIDs(ctx, h) })}
+		sandboxes: fromRuntime(ctx, h, (*cri.Client).SandboxIDs), pauseImage: fromRuntime(ctx, h, (*cri.Client).StoredPauseImage)}
 	empty.record, _ = h.Load() // the facts say why there is none
 	var all []baseline
 	for _, p := range t.Suspects {

@@ -42,6 +42,8 @@ type Link struct {
 	NeedsAPI bool `json:"-"`
 	// Filtered is true if the link is unknown because a network policy may have stopped the request.
 	Filtered bool `json:"-"`
+	// Untried is true if the link is unknown because no pod has started since the node's network was replaced.
+	Untried bool `json:"-"`
 	// Unforwarded is true if the node loses the packets of its own pods. Peer is another node whose pods it cannot reach.
 	Unforwarded bool   `json:"-"`
 	Peer        string `json:"-"`

@@ -49,6 +49,10 @@ func (h host) podNetwork() Link {
 	if l.State == Broken {
 		l.Program = h.program(cluster.LinkKubelet).Name
 	}
+	if l.State != Broken && w.MissingPlugin != "" {
+		l = h.brokenForPods(i18n.Textf("pods get no sandbox: %s", w.MissingPlugin))
+		l.Error = w.MissingPlugin
+	}
 	if l.State != Working {
 		return l
 	}
@@ -63,6 +67,10 @@ func (h host) podNetwork() Link {
 			l.Peer = r.Node
 			return h.unlessFiltered(l)
 		}
+	}
+	if w.UntriedNetwork != "" {
+		return Link{State: Unknown, Untried: true,
+			Why: i18n.Textf("new pods get the network %s, which none has used yet. `salvor cluster verify --canary` tests it", w.UntriedNetwork)}
 	}
 	return l
 }

@@ -48,8 +48,8 @@ func apiRequestRules() []rule {
 			find:   findTokensRefused(keysAreStable), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title:    "A client still uses a token signed by another key",
-			finding:  "{subject}: {component} repeatedly rejects a ServiceAccount token: {line}. The API servers' keys have not changed for hours, so this is not a token that a kubelet renews.",
-			repair:   "Issue a new token to the client that stores one in a Secret or a kubeconfig, such as a CI runner, a dashboard, or a pod from before Kubernetes 1.21. Its address is in the API server's audit log, with status 401.",
+			finding:  "{subject}: {component} repeatedly rejects a ServiceAccount token: {line}. The pods in kube-system have tokens from the current key, so it is another client's.",
+			repair:   "If the key has changed in the last hour, restart the applications that use the API, or wait until their kubelets renew the tokens. Otherwise issue a new token to the client that stores one in a Secret or a kubeconfig, such as a CI runner, a dashboard, or a pod from before Kubernetes 1.21. Its address is in the API server's audit log, with status 401.",
 			wrong:    "Changing sa.key or sa.pub: every pod's token is then rejected.",
 			messages: []string{"invalid bearer token, invalid signature, no keys found"},
 		},
@@ -119,8 +119,8 @@ const keysAreStable, keysMayHaveChanged = true, false
 // client retries at once, so old errors from a responding API server are ignored.
 //
 // With a wrong key, the list requests of CoreDNS and kube-proxy fail every minute on some API server,
-// whereas a few errors come from a single old token. If the keys have been stable for hours, even
-// many errors come from old tokens. settled selects which of the two situations to report.
+// whereas a few errors come from a single old token. Once those pods have new tokens, even
+// many errors come from other clients. settled selects which of the two situations to report.
 func findTokensRefused(settled bool) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence {
 		refused := slices.DeleteFunc(logMatches(v, cluster.CauseTokenSignature), func(s logMatch) bool { return s.isPast() && apiResponds(v, s.host) })
@@ -138,12 +138,18 @@ func findTokensRefused(settled bool) func(view.Cluster) []occurrence {
 // tokenRenewalTime is twice the time in which a kubelet gives every pod a new token.
 const tokenRenewalTime = 2 * time.Hour
 
-// keysSettled reports whether all API servers have run for so long that every token which kubelets
-// renew is signed with their current key. They read their keys only at startup.
+// keysSettled reports whether the system's pods have tokens that are signed with the API servers' current key,
+// which those read only at startup. Either the kubelets have renewed all tokens since, or the pods were replaced.
 func keysSettled(v view.Cluster) (settled bool) {
+	var oldestPod time.Time
+	for _, h := range v.Facts.Hosts {
+		if since := h.Node.Objects.Value.Workloads.Value.SystemPodsSince; !since.IsZero() && (oldestPod.IsZero() || since.Before(oldestPod)) {
+			oldestPod = since
+		}
+	}
 	for _, k := range kubeHosts(v) {
 		if p, runs := k.facts.Running.Value["kube-apiserver"]; runs {
-			settled = !p.Since.IsZero() && k.now.Sub(p.Since) > tokenRenewalTime
+			settled = !p.Since.IsZero() && (k.now.Sub(p.Since) > tokenRenewalTime || oldestPod.After(p.Since))
 			if !settled {
 				return false
 			}

@@ -148,7 +148,7 @@ func Unchecked(v view.Cluster) (hosts []string, why []i18n.Text) {
 	nodes := v.Chain
 	for _, n := range nodes {
 		i := slices.IndexFunc(n.Links, func(l chain.Link) bool {
-			return l.State == chain.Unknown && !l.Why.IsZero() && (l.Unforwarded || !chain.AnyWorks(nodes, l.Name))
+			return l.State == chain.Unknown && !l.Why.IsZero() && (l.Unforwarded || l.Untried || !chain.AnyWorks(nodes, l.Name))
 		})
 		switch _, broken := n.Broken(); {
 		case i < 0 || broken:

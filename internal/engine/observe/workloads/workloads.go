@@ -94,6 +94,10 @@ func describePods(own []corev1.Pod, w *cluster.Workloads) {
 		if _, isStatic := p.Annotations[corev1.MirrorPodAnnotationKey]; !isStatic {
 			w.HasPods, w.UsesPodNetwork = true, w.UsesPodNetwork || !p.Spec.HostNetwork
 			hasIPv4 = hasIPv4 || !p.Spec.HostNetwork && strings.Contains(p.Status.PodIP, ".")
+			created := p.CreationTimestamp.UTC()
+			if p.Namespace == "kube-system" && p.DeletionTimestamp == nil && (w.SystemPodsSince.IsZero() || created.Before(w.SystemPodsSince)) {
+				w.SystemPodsSince = created
+			}
 		}
 	}
 	forwards, _ := os.ReadFile("/proc/sys/net/ipv4/ip_forward") // an unreadable one proves nothing
