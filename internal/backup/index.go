@@ -42,6 +42,18 @@ func storeIndex(ctx context.Context, b *vault.Backup, index datadir.KeyIndex) (e
 type Indexed struct {
 	Keys     datadir.KeyIndex
 	Snapshot *crypt.Pieces
+	opened   *vault.Opened
+}
+
+// IsExhausted reports whether the reads so far have fetched or decompressed as much as a download would.
+func (x Indexed) IsExhausted() bool {
+	part, _ := x.opened.Manifest.Part(SnapshotPart)
+	var fetched int64
+	for _, f := range x.opened.Fetched() {
+		fetched += f.Bytes
+	}
+	const negligible = 64 << 20
+	return fetched > max(part.Sealed.Size, negligible) || int64(x.Snapshot.Loads)*crypt.FrameSize > max(part.Plain.Size, negligible)
 }
 
 // ErrNoIndex means that a backup is small, or that an earlier version took it.
@@ -65,6 +77,7 @@ func (v *Vault) OpenIndexed(ctx context.Context, c Candidate) (x Indexed, _ erro
 			return err
 		}
 		snapshot, _ := opened.Manifest.Part(SnapshotPart)
+		x.opened = opened
 		x.Snapshot, err = opened.PartAt(ctx, snapshot)
 		return err
 	})

@@ -94,7 +94,7 @@ func (j Job) keepReadBack() vault.Tee {
 		return nil
 	}
 	return func(p catalog.Part, target string, sealed io.Reader) {
-		if p.Name == BundlePart {
+		if p.Name != SnapshotPart && p.Name != vault.ObjectsPart {
 			return
 		}
 		plain, err := openReadBack(sealed, p, keys)

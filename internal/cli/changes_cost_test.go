@@ -20,6 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/vault"
@@ -47,13 +48,20 @@ func BenchmarkChanges(b *testing.B) {
 	const workloads = 50
 	revisions, rounds := make([]int64, workloads), 0
 	advance := func(more int) { // of ten writes, one is a Deployment's status; of 10,000, one is an edit
-		inParallel(b, workloads, func(i int) (err error) {
-			for round := rounds; round < rounds+more && err == nil; round++ {
-				revisions[i], err = s.writeRound(codec, i, round, revisions[i])
+		const compactEvery = 60 // rounds, which are five minutes at 100 writes a second
+		for end := rounds + more; rounds < end; rounds = min(end, rounds+compactEvery) {
+			before := revisions[0]
+			inParallel(b, workloads, func(i int) (err error) {
+				for round := rounds; round < min(end, rounds+compactEvery) && err == nil; round++ {
+					revisions[i], err = s.writeRound(codec, i, round, revisions[i])
+				}
+				return err
+			})
+			if before > 0 {
+				_, err := s.client.Compact(b.Context(), before)
+				check(b, err)
 			}
-			return err
-		})
-		rounds += more
+		}
 	}
 	advance(1)
 	s.run(0)
@@ -84,6 +92,9 @@ func TestIntegrationChangesAreReadThroughTheIndex(t *testing.T) {
 	revision, err := s.writeRound(codec, 0, 0, 0)
 	check(t, err)
 	s.fill(codec, 20)
+	if e := s.must(exit.OK, "backup", "--prove"); strings.Contains(e.err, "fetching") {
+		t.Errorf("the test restore did not use what was read back:\n%s", e.err)
+	}
 	s.run(0)
 	s.waitIdle()
 	_, err = s.writeRound(codec, 0, 1, revision)

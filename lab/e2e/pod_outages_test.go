@@ -16,7 +16,7 @@ func TestPodOutages(t *testing.T) {
 		{"plugin-moved", `mkdir -p /opt/cni/bin; mv /usr/lib/cni/bridge /opt/cni/bin/`, `failed to find plugin "bridge"`},
 		{"addresses-leaked", `net=$(grep -o '10\.244\.[0-9]*' /etc/cni/net.d/*); mkdir -p /var/lib/cni/networks/lab; cd /var/lib/cni/networks/lab
 			for i in $(seq 2 254); do [ -e $net.$i ] || echo gone-$i >$net.$i; done`, "no IP addresses available"},
-		{"sandbox-image", `sed -i 's#/pause:[0-9.]*#/pause:0.1#' /etc/containerd/config.toml; systemctl restart containerd`, "failed to get sandbox image"},
+		{"sandbox-image", `sed -i 's#/pause:[0-9.]*#/pause:0.1#' /etc/containerd/config.toml; systemctl restart containerd`, "pause:0.1"},
 	} {
 		_, err := b.on("worker-1", "set -e; "+o.script)
 		b.must(err)

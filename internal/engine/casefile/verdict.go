@@ -70,5 +70,8 @@ func (v Verdict) DataDiffers() bool {
 // NewerKubelets is the name of the check that lists the kubelets that a downgrade has left newer than the API servers.
 const NewerKubelets = "newer-kubelets"
 
+// UntestedNetwork is the name of the check that says that no pod has used a node's new network.
+const UntestedNetwork = "untested-network"
+
 // UntestedDNS is the name of the check that says that network policies have kept Salvor from testing DNS.
 const UntestedDNS = "untested-dns"

@@ -147,7 +147,7 @@ func Canary(cfg cluster.Config, through, caseName string) (Plan, error) {
 	s.canary(cfg, through, presentNodes(cfg), caseName)
 	for i, x := range s.steps {
 		if a, ok := x.Action.(action.WalkCanary); ok {
-			a.Brief = true
+			a.Brief, a.LastTurn = true, min(len(cluster.WithKubelet(presentNodes(cfg))), BatchSize)-1
 			s.steps[i].Action = a
 		}
 	}

@@ -15,7 +15,7 @@ func checkName(name string) i18n.Text {
 		return i18n.Textf("volume data")
 	case "links":
 		return i18n.Textf("control plane")
-	case "pod-links", "untested-dns":
+	case "pod-links", "untested-dns", "untested-network":
 		return i18n.Textf("pod network")
 	case "versions":
 		return i18n.Textf("versions")

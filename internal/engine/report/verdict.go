@@ -22,7 +22,7 @@ func Verdict(w io.Writer, v casefile.Verdict, o Options) error {
 	}
 	s.item(mark, text)
 	for _, c := range checks {
-		if c.Name == casefile.NewerKubelets || c.Name == casefile.UntestedDNS {
+		if c.Name == casefile.NewerKubelets || c.Name == casefile.UntestedDNS || c.Name == casefile.UntestedNetwork {
 			s.item(MarkWarn, o.abridged(c.Text))
 		} else if o.Verbose || c.Result != casefile.Passed && c.Result != casefile.NotApplicable {
 			s.item(checkMark(c.Result), o.labelled(o.text(checkName(c.Name)), o.text(c.Text)))

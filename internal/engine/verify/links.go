@@ -32,13 +32,13 @@ func (v verifier) links(context.Context) casefile.Check {
 		"All components work on %s, clients can read and write, and the controllers renew their leases.", hostsOf(nodes))
 }
 
-// chain returns the links of the nodes. Of those that a network policy may hide, it keeps only the ones that a node's
+// chain returns the links of the nodes, apart from an untried network. Of those that a network policy may hide, it keeps only the ones that a node's
 // pods fail to use, unless the canary has succeeded there.
 func (v verifier) chain() []chain.Node {
 	nodes, resolvedOn := chain.Of(v.Facts), v.canaryResolvedOn()
 	for i, n := range nodes {
 		nodes[i].Links = slices.DeleteFunc(n.Links, func(l chain.Link) bool {
-			return l.Filtered && (!l.Unforwarded || slices.Contains(resolvedOn, n.Host))
+			return l.Untried || l.Filtered && (!l.Unforwarded || slices.Contains(resolvedOn, n.Host))
 		})
 	}
 	return nodes
@@ -65,6 +65,16 @@ func (v verifier) untestedDNS() (casefile.Check, bool) {
 		slices.ContainsFunc(nodes, isFiltered) && !chain.AnyWorks(nodes, cluster.LinkDNS) && len(v.canaryResolvedOn()) == 0
 }
 
+// untestedNetwork says so if no pod has used a node's new network. Only the canary could show more.
+func (v verifier) untestedNetwork() (casefile.Check, bool) {
+	for _, n := range chain.Of(v.Facts) {
+		if i := slices.IndexFunc(n.Links, func(l chain.Link) bool { return l.Untried }); i >= 0 {
+			return notApplicable(casefile.UntestedNetwork, i18n.Textf("whether pods can work on %s: %s", n.Host, n.Links[i].Why)), true
+		}
+	}
+	return casefile.Check{}, false
+}
+
 // podLinksCheck is the name of the check that podLinks makes.
 const podLinksCheck = "pod-links"
 
@@ -83,6 +93,9 @@ func (v verifier) podLinks() casefile.Check {
 		return c
 	}
 	if c, untested := v.untestedDNS(); untested {
+		return c
+	}
+	if c, untested := v.untestedNetwork(); untested {
 		return c
 	}
 	if len(nodes) == 0 {
@@ -109,7 +122,7 @@ func (v verifier) firstFailure(name string, nodes []chain.Node) (c casefile.Chec
 	for _, n := range nodes {
 		if i := slices.IndexFunc(n.Links, func(l chain.Link) bool { return l.State != chain.Working }); i >= 0 && !found {
 			why := i18n.Textf("%s was not seen to work", n.Links[i].Name)
-			if n.Links[i].Filtered || n.Links[i].Untried {
+			if n.Links[i].Filtered {
 				why = n.Links[i].Why
 			}
 			return unknown(name, about(n.Host, why)), true

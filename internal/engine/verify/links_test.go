@@ -35,6 +35,7 @@ func TestLinksOfEveryNodeAreVerified(t *testing.T) {
 		"DNS behind a policy":          {filtered(), casefile.Passed, casefile.NotApplicable, "hm1, hm2, hm3", false},
 		"pods that do not get past it": {lost, casefile.NotKnown, casefile.NotKnown, "hm2: DNS does not work", false},
 		"a pod that gets past it":      {partly, casefile.Passed, casefile.Passed, "hm1, hm2, hm3", false},
+		"an untried network":           {working().EachWorkloads(func(x *cluster.Workloads) { x.UntriedNetwork = "multus" }), casefile.Passed, casefile.NotApplicable, "hm1, hm2, hm3", false},
 		"no kubelet":                   {stories.HealthyControlPlane(), casefile.NotKnown, casefile.NotApplicable, "no API server", false},
 		"pods that are unread":         {unread, casefile.NotKnown, casefile.NotKnown, "pod-network was not seen to work", false},
 	} {

@@ -38,24 +38,36 @@ func parseNetwork(text string) (n Network) {
 			IFName string
 			Config struct {
 				Name    string
-				Plugins []struct{ Network struct{ Type string } }
+				Plugins []struct{ Network plugin }
 			}
 		}
 	}
 	_ = json.Unmarshal([]byte(text), &loaded) // it stays empty
 	for _, network := range loaded.Networks {
-		if network.IFName != podInterface {
-			continue
+		if network.IFName == podInterface {
+			n.Name, n.Dirs = network.Config.Name, loaded.PluginDirs
 		}
-		n.Name, n.Dirs = network.Config.Name, loaded.PluginDirs
 		for _, p := range network.Config.Plugins {
-			n.Plugins = append(n.Plugins, p.Network.Type)
+			n.Plugins = append(n.Plugins, p.Network.programs()...)
 		}
 	}
 	return n
 }
 
 const podInterface = "eth0"
+
+type plugin struct {
+	Type string
+	IPAM struct{ Type string }
+}
+
+// programs returns the plugin, and the one from which it gets addresses. Other plugins than these may assign them without a program.
+func (p plugin) programs() []string {
+	if p.IPAM.Type != "" && slices.Contains([]string{"bridge", "ptp", "macvlan", "ipvlan", "calico"}, p.Type) {
+		return []string{p.Type, p.IPAM.Type}
+	}
+	return []string{p.Type}
+}
 
 // MissingPlugin returns the first plugin that none of the directories has. It returns "" if none of those can be seen.
 func (n Network) MissingPlugin() string {
@@ -75,13 +87,21 @@ func (n Network) MissingPlugin() string {
 // ResultDir is where the CNI library keeps a file NETWORK-SANDBOX-INTERFACE for each pod that has got its network.
 const ResultDir = "/var/lib/cni/results"
 
-// IsUntried reports whether all pods that have a result in a directory got it from another network.
-func (n Network) IsUntried(resultDir string) bool {
-	results, _ := filepath.Glob(filepath.Join(resultDir, "*-"+podInterface)) // the pattern is well formed
-	return n.Name != "" && len(results) > 0 && !slices.ContainsFunc(results, func(path string) bool {
-		id, hasName := strings.CutPrefix(strings.TrimSuffix(filepath.Base(path), "-"+podInterface), n.Name+"-")
-		return hasName && !strings.Contains(id, "-")
-	})
+// IsUntried reports whether some of the sandboxes have a result in a directory, and all of those are from another network.
+func (n Network) IsUntried(resultDir string, sandboxIDs []string) (untried bool) {
+	results, _ := os.ReadDir(resultDir) // without results, nothing is known against it
+	for _, r := range results {
+		rest, isOfPod := strings.CutSuffix(r.Name(), "-"+podInterface)
+		network, id, _ := strings.CutLast(rest, "-")
+		if !isOfPod || !slices.Contains(sandboxIDs, id) {
+			continue
+		}
+		if network == n.Name {
+			return false
+		}
+		untried = n.Name != ""
+	}
+	return untried
 }
 
 // TriedNetworkFile has the name of the network that a host's last canary pod has used. Its result is deleted with the pod.

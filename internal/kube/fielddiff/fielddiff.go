@@ -180,7 +180,7 @@ func (f Field) Fits(object map[string]any) bool { return reflect.DeepEqual(f.Pat
 
 // Set returns an object in which the field has its second value. It modifies neither argument, and the
 // result shares values with both. It returns false if the field belongs to a list item that is gone, or
-// lies below a value of another type.
+// is below a value of another type.
 func (f Field) Set(object map[string]any) (map[string]any, bool) {
 	if f.IsDone(object) {
 		return object, true

@@ -82,7 +82,7 @@ func isGenerated(o recreate.Object) bool {
 func isBookkeeping(o recreate.Object, action Action) bool {
 	_, isHelmRecord := recreate.RecordOf(o.Ref)
 	isProvisioned := action == Created && edit.Get(o.Body, "metadata", "annotations", "pv.kubernetes.io/provisioned-by") != nil
-	resetsAccount := action == Changed && o.Kind == "ServiceAccount" // a default one looks generated once its last setting is removed
+	resetsAccount := action == Changed && o.Kind == "ServiceAccount" // a default account seems generated once its last setting is removed
 	return isHelmRecord || isProvisioned || isGenerated(o) && !resetsAccount || action == Created && isControllerAccount(o)
 }
 

@@ -41,7 +41,7 @@ func byID(all []Change) map[string]Change {
 	return index
 }
 
-// Distinguish gives another ID to a change whose ID a later one has too. That happens after a rewind, when a write
+// Distinguish assigns another ID to a change whose ID a later one has too. That happens after a rewind, when a write
 // replaces the same revision as one that was taken away. all is oldest first.
 func Distinguish(all []Change) {
 	taken := map[string]bool{}

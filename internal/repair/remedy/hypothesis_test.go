@@ -72,7 +72,7 @@ func TestStoredSandboxImageGetsTheWantedName(t *testing.T) {
 		"k8s.gcr.io/pause:3.6": "tag the image " + stored + " as k8s.gcr.io/pause:3.6", "mirror:5000/k8s/pause:3.6": "tag the image " + stored + " as mirror:5000/k8s/pause:3.6",
 		stored: "", "pause:3.6": "", "k8s.gcr.io/pause@sha256:0a": "", "--all": "",
 	} {
-		trouble := n.kubeletTrouble(cluster.LinkPodNetwork, `failed to start sandbox: failed to get sandbox image "`+wanted+`": failed to pull image`)
+		trouble := n.kubeletTrouble(cluster.LinkPodNetwork, `failed to pull image "`+wanted+`": failed to pull and unpack image`)
 		d := draft{Remedy: cluster.Remedy{Trouble: trouble}, host: n.Host, pauseImage: func() (string, error) { return stored, nil }}
 		if d.correctPodNetwork(trouble.Suspects[0]); d.Summary() != want {
 			t.Errorf("%s: got %q, want %q", wanted, d.Summary(), want)

@@ -68,14 +68,14 @@ func (b *base) readIndexed(ctx context.Context, key []byte) (value []byte, revis
 		}
 		b.indexed = &opened
 	}
-	entry, snapshot := b.indexed.Keys.Find(key), b.indexed.Snapshot
+	entry := b.indexed.Keys.Find(key)
 	switch {
 	case entry.Revision == 0:
 		return nil, 0, nil
-	case int64(snapshot.Loads)*snapshot.PieceSize > snapshot.Size:
+	case b.indexed.IsExhausted():
 		return nil, 0, errStop
 	}
-	value, err = entry.Value(snapshot, key)
+	value, err = entry.Value(b.indexed.Snapshot, key)
 	return value, entry.Revision, err
 }
 

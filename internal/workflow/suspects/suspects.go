@@ -135,7 +135,7 @@ func (q Question) hasTried(h hypothesis) bool {
 func (q Question) dryRun(ctx context.Context, fleet *rpc.Fleet, list []changes.Change, h hypothesis) (undo.Preview, bool, error) {
 	r := undo.Request{History: list, Chosen: map[string]bool{}, Overwrite: true, Restart: true, AlsoStale: h.workloads, Case: q.Case}
 	for _, c := range h.changes {
-		if c.UntrustedSigner == "" { // nobody may be there to ask
+		if c.UntrustedSigner == "" { // the run may be unattended
 			r.Chosen[c.ID] = true
 		}
 	}

@@ -205,7 +205,7 @@ func runUndo(ctx context.Context, sess *session.Session, o *undoOptions) error {
 	return err
 }
 
-// preview makes the dry run and shows it. It asks what the flags leave open, if somebody can answer.
+// preview makes the dry run and shows it. It asks what the flags leave open, if it runs in a terminal.
 func (o *undoOptions) preview(ctx context.Context, ui *console.UI, fleet *rpc.Fleet, r undo.Request) (undo.Preview, error) {
 	p, err := undo.DryRun(ctx, fleet, r)
 	switch {

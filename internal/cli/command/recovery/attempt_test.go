@@ -20,7 +20,7 @@ func TestDowngradeDoesNotSayThatThereIsNothingToRecover(t *testing.T) {
 	if err := a.recovery.Diagnosed(workflow.Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}); err != nil {
 		t.Fatal(err)
 	}
-	_, _ = a.approve(t.Context(), plan.Plan{Task: plan.TaskDowngrade, Downgrade: &plan.Downgrade{Version: "1.31.4"}}) // nobody approves
+	_, _ = a.approve(t.Context(), plan.Plan{Task: plan.TaskDowngrade, Downgrade: &plan.Downgrade{Version: "1.31.4"}}) // it is not approved
 	if got := strings.Join(strings.Fields(out.String()), " "); !strings.Contains(got, "All 3 members are serving.") || strings.Contains(got, "nothing to recover") {
 		t.Errorf("want only that the members are serving above the plan, got:\n%s", out.String())
 	}

@@ -41,7 +41,8 @@ func (h localHost) describeNetwork(ctx context.Context, w *cluster.Workloads) {
 		w.MissingPlugin = logscan.MissingPluginError(name, network.Dirs)
 	}
 	host, _ := h.cfg.Host(h.host)
-	if tried, _ := os.ReadFile(cri.TriedNetworkFile(host)); network.IsUntried(cri.ResultDir) && string(tried) != network.Name {
+	sandboxes, _ := c.SandboxIDs(ctx) // without them, no network is untried
+	if tried, _ := os.ReadFile(cri.TriedNetworkFile(host)); network.IsUntried(cri.ResultDir, sandboxes) && string(tried) != network.Name {
 		w.UntriedNetwork = network.Name
 	}
 }

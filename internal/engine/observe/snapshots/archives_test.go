@@ -88,7 +88,7 @@ func TestIntegrationArchiveIsExtractedOnce(t *testing.T) {
 		rm -r `+s.cfg.Members[0].DataDir+`; { printf '\004"M\030'; cat first.db; } >b/snap.db.lz4`)
 	t.Setenv("PATH", filepath.Join(s.dir, "bin")+":"+os.Getenv("PATH"))
 	archive := filepath.Join(s.dir, "b", "snap.db.lz4")
-	wait.For(t, "the archive's time to lie in the past", func() bool {
+	wait.For(t, "the archive's time to be in the past", func() bool {
 		id, err := durable.Identify(archive)
 		return err == nil && id.Settled(time.Now().UnixNano())
 	})

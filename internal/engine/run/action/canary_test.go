@@ -215,7 +215,7 @@ func TestLayerToRestart(t *testing.T) {
 
 func TestBriefCanaryEndsAfterItsLastRestart(t *testing.T) {
 	for broken, limit := range map[kube.Layer]time.Duration{kube.LayerDNS: 2*layerTimeout + restartStagger, kube.LayerProxy: 3*layerTimeout + 1} {
-		a := WalkCanary{Turn: 1, Brief: true}
+		a := WalkCanary{LastTurn: 1, Brief: true}
 		if a.givesUp(broken, limit-1) || !a.givesUp(broken, limit) || (WalkCanary{}).givesUp(broken, walkTimeout) {
 			t.Errorf("%s: want only a brief canary to give up, after %s", broken, limit)
 		}

@@ -48,6 +48,8 @@ type WalkCanary struct {
 	AwaitsNode bool `json:"awaitsNode,omitempty"`
 	// Brief is true if no recovery has preceded the test. It then ends once a restart has not helped.
 	Brief bool `json:"brief,omitempty"`
+	// LastTurn is the highest Turn among the nodes of a brief test.
+	LastTurn int `json:"lastTurn,omitempty"`
 }
 
 // CanaryWalked is the result of WalkCanary.
@@ -147,8 +149,9 @@ type walker struct {
 }
 
 type layerState struct {
-	brokenSince         time.Time
-	reported, restarted bool
+	// brokenSince is later than failingSince if requests have succeeded in between.
+	failingSince, brokenSince time.Time
+	reported, restarted       bool
 }
 
 // try asks the canary once, and restarts what has failed for too long. It returns nil if another try is pointless.
@@ -163,6 +166,10 @@ func (w *walker) try(ctx, attempt context.Context) error {
 	if result.Name != "" && !w.reconnected { // this host can reach a healthy pod
 		w.reconnected, w.out.Restarted = true, append(w.out.Restarted, w.env.reconnect(ctx, w.api, w.node)...)
 	}
+	if result.Name != "" { // an earlier lack of an address must not count against the network
+		state := w.layers[kube.LayerNetwork]
+		w.layers[kube.LayerNetwork] = layerState{restarted: state.restarted}
+	}
 	w.out.Way = result.Way
 	if err != nil || result.Broken == "" {
 		return err
@@ -172,7 +179,7 @@ func (w *walker) try(ctx, attempt context.Context) error {
 		err = w.restart(ctx, layer, result.IngressNamespace)
 	}
 	err = errors.Join(i18n.Errorf("the canary is stuck at %s: %s (restarted: %v)", result.Broken, result.Explain(), w.out.Restarted), err)
-	if w.givesUp(result.Broken, brokenFor) {
+	if w.givesUp(result.Broken, brokenFor) && time.Since(w.restartedAt) >= layerTimeout {
 		w.hopeless = err
 		return nil
 	}
@@ -186,7 +193,7 @@ func (w *walker) noteFailure(result canary.Result) time.Duration {
 	if state.brokenSince.IsZero() || result.Partly && result.Broken == kube.LayerProxy {
 		state.brokenSince = time.Now()
 	}
-	if !state.reported && time.Since(state.brokenSince) >= noticeTime {
+	if state.failingSince = cmp.Or(state.failingSince, state.brokenSince); !state.reported && time.Since(state.failingSince) >= noticeTime {
 		state.reported = true
 		w.progress(transport.Progress{Obstacle: new(i18n.Textf("the canary is waiting for %s: %s", result.Broken, result.Explain()))})
 	}
@@ -207,6 +214,7 @@ func (w *walker) restart(ctx context.Context, layer kube.Layer, ingressNamespace
 
 // givesUp reports whether the last restart that could cure a layer has had its time.
 func (a WalkCanary) givesUp(broken kube.Layer, brokenFor time.Duration) bool {
+	a.Turn = a.LastTurn
 	last := a.layerToRestart(broken, walkTimeout)
 	return a.Brief && a.layerToRestart(broken, brokenFor-layerTimeout) == last
 }
