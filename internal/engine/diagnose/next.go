@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
@@ -80,6 +81,10 @@ func scenarioStep(v view.Cluster, d Diagnosis) Step {
 	case CertsExpired:
 		return planStep(VerbRenew)
 	case Unreachable:
+		if v.QuorumServing && chain.AnyUntried(v.Chain) {
+			return Step{Kind: StepSupply, Supply: i18n.Textf("Start a pod on that node, or test its network with the canary, which needs a salvor.yaml."),
+				Salvor: Command{Verb: VerbVerify, Args: []string{"--canary"}}}
+		}
 		return d.observeStep()
 	}
 	return Step{}

@@ -55,7 +55,7 @@ func TestHealthyMeansThatPodsWork(t *testing.T) {
 		}), diagnose.Healthy, "nothing to recover", ""},
 		"a policy may hide that one node's pods are cut off": {cutOffBehindPolicy, diagnose.Unreachable, "", "salvor diagnose --verbose"},
 		"a policy may hide that DNS is down":                 {withPods().EachWorkloads(behindPolicy), diagnose.Unreachable, "", "salvor diagnose --verbose"},
-		"no pod has used a node's new network":               {replacedNetwork, diagnose.Unreachable, "", "salvor diagnose --verbose"},
+		"no pod has used a node's new network":               {replacedNetwork, diagnose.Unreachable, "", "salvor cluster verify --canary"},
 		"an idle node lacks a plugin":                        {lostPlugin, diagnose.Degraded, "hm2: pods get no sandbox: failed to find", "salvor cluster changes"},
 		"the DNS Service is deleted": {withPods().EachWorkloads(func(x *cluster.Workloads) {
 			x.DNSService, x.DNS.Error, x.DNSPods = "", "i/o timeout", cluster.Known[[]cluster.NodeRequest]{}

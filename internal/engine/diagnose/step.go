@@ -54,6 +54,7 @@ type Verb string
 const (
 	VerbDiagnose   Verb = "diagnose"
 	VerbChanges    Verb = "cluster changes"
+	VerbVerify     Verb = "cluster verify"
 	VerbExplain    Verb = "explain"
 	VerbPlan       Verb = "case plan"
 	VerbRecover    Verb = "recover"

@@ -90,6 +90,11 @@ func NoneWorks(nodes []Node, name cluster.LinkName) bool {
 	return anyHas(nodes, name, Broken, Blocked) && !anyHas(nodes, name, Working, Unknown)
 }
 
+// AnyUntried reports whether any of the nodes has a network that no pod has used.
+func AnyUntried(nodes []Node) bool {
+	return slices.ContainsFunc(nodes, func(n Node) bool { return slices.ContainsFunc(n.Links, func(l Link) bool { return l.Untried }) })
+}
+
 func anyHas(nodes []Node, name cluster.LinkName, states ...LinkState) bool {
 	return slices.ContainsFunc(nodes, func(n Node) bool {
 		return slices.ContainsFunc(n.Links, func(l Link) bool { return l.Name == name && slices.Contains(states, l.State) })
