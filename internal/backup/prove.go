@@ -17,9 +17,11 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/boot"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/collect"
 )
 
 // ErrProof reports that a backup failed its test restore. The failure is recorded in the vault.
@@ -245,7 +247,7 @@ func (t *testRestore) checkBundle(ctx context.Context, image string) error {
 	if err != nil {
 		return t.fetchFailed(ctx, err)
 	}
-	var reader bundle.Reader
+	var reader collect.Reader
 	err = datadir.Each(ctx, image, 0, func(kv *mvccpb.KeyValue) error { reader.Add(kv.Key, kv.Value); return ctx.Err() })
 	if err != nil {
 		if ctx.Err() != nil || isLocalError(err) {
@@ -262,7 +264,7 @@ func (t *testRestore) checkBundle(ctx context.Context, image string) error {
 	for _, n := range t.entry.Manifest.Missing {
 		knownMissing[noteKey(n.Code, n.Args)] = true
 	}
-	for _, n := range bundle.WithoutAbsent(bundle.Check(b, d), configuredAbsent(b)) {
+	for _, n := range bundle.WithoutAbsent(bundle.Check(b, d, typed.LegacyToken), configuredAbsent(b)) {
 		if !knownMissing[noteKey(n.Code, n.Args)] {
 			t.fail(ProofBundle, "code", n.Code, "what", noteKey(n.Code, n.Args))
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -340,7 +341,7 @@ func (a *attempt) findMissing(ctx context.Context, b bundle.Bundle, prefixes []s
 	if a.Fleet.Config.Backup != nil {
 		absent = a.Fleet.Config.Backup.Absent
 	}
-	notes := bundle.WithoutAbsent(bundle.Check(b, a.data), absent)
+	notes := bundle.WithoutAbsent(bundle.Check(b, a.data, typed.LegacyToken), absent)
 	if a.dataErr != nil {
 		notes = append(notes, bundle.Note{Code: bundle.DataUnread, Args: map[string]string{"why": a.dataErr.Error()}})
 	}

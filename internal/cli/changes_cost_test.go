@@ -21,7 +21,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/salvor-project/salvor/internal/demo"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/test/measure"
 )
@@ -41,7 +41,7 @@ func BenchmarkChanges(b *testing.B) {
 	}
 	check(b, k.cluster.Start(b.Context()))
 	s := newShippingFixture(k)
-	codec, err := kube.NewCodec()
+	codec, err := typed.NewCodec()
 	check(b, err)
 	s.fill(codec, size("SALVOR_BENCH_MB", "2000"))
 	const workloads = 50
@@ -79,7 +79,7 @@ func BenchmarkChanges(b *testing.B) {
 // Only a download of the whole backup needs the scratch directory.
 func TestIntegrationChangesAreReadThroughTheIndex(t *testing.T) {
 	s := newShippingFixture(newVaultFixture(t))
-	codec, err := kube.NewCodec()
+	codec, err := typed.NewCodec()
 	check(t, err)
 	revision, err := s.writeRound(codec, 0, 0, 0)
 	check(t, err)
@@ -125,7 +125,7 @@ func TestIntegrationChangesAreReadThroughTheIndex(t *testing.T) {
 }
 
 // fill adds Secrets that do not compress.
-func (s *shippingFixture) fill(codec *kube.Codec, megabytes int) {
+func (s *shippingFixture) fill(codec *typed.Codec, megabytes int) {
 	inParallel(s.t, megabytes*10, func(i int) error {
 		data := make([]byte, 100_000)
 		rand.Read(data)
@@ -144,7 +144,7 @@ func inParallel(t testing.TB, n int, do func(int) error) {
 }
 
 // store writes an object as an API server does, and returns its revision.
-func (s *shippingFixture) store(codec *kube.Codec, o runtime.Object, replaces int64) (int64, error) {
+func (s *shippingFixture) store(codec *typed.Codec, o runtime.Object, replaces int64) (int64, error) {
 	key, keyErr := codec.Key(o)
 	value, err := codec.Encode(o)
 	if err := cmp.Or(keyErr, err); err != nil {
@@ -158,7 +158,7 @@ func (s *shippingFixture) store(codec *kube.Codec, o runtime.Object, replaces in
 }
 
 // writeRound makes ten writes: to a Deployment, and to its pods and leases.
-func (s *shippingFixture) writeRound(codec *kube.Codec, workload, round int, revision int64) (int64, error) {
+func (s *shippingFixture) writeRound(codec *typed.Codec, workload, round int, revision int64) (int64, error) {
 	meta := metav1.ObjectMeta{Namespace: "shop", Name: fmt.Sprint("web", workload), Annotations: map[string]string{"padding": strings.Repeat("x", 2000)},
 		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "helm", Operation: "Update", Time: &metav1.Time{Time: time.Now()}}}}
 	spec := corev1.PodSpec{Containers: []corev1.Container{{Name: "web", Image: fmt.Sprint("web:", (round+20*workload+999)/1000)}}}

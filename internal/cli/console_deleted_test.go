@@ -13,7 +13,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -51,7 +51,7 @@ vault: {recipients: [%s], identity: %s, signingKey: %s, targets: [{name: disk, d
 		s.send(http.MethodDelete, "/api/v1/namespaces/"+collection, nil)
 	}
 	s.send(http.MethodDelete, "/apis/apps/v1/namespaces/shop/deployments", nil)
-	s.remove(recreate.Ref{Version: "v1", Resource: "namespaces", Kind: "Namespace", Name: "billing"})
+	s.remove(worklist.Ref{Version: "v1", Resource: "namespaces", Kind: "Namespace", Name: "billing"})
 	s.post(`
 - /api/v1/namespaces/shop/secrets: {metadata: {name: rotated}, stringData: {fruit: tangerines, same: tangerine}}
 - /api/v1/namespaces/shop/configmaps: {metadata: {name: settings}, data: {currency: EUR, url: "postgres://shop:tangerines@db/shop", workers: "2"}}

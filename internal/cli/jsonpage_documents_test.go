@@ -44,6 +44,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -207,8 +208,8 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[fleet.Finding]():           "Fleet finding",
 		reflect.TypeFor[fleet.Code]():              "Fleet finding code",
 		reflect.TypeFor[fleet.Row]():               "Fleet row",
-		reflect.TypeFor[recreate.List]():           "Object list",
-		reflect.TypeFor[recreate.Change]():         "Restore change",
+		reflect.TypeFor[worklist.List]():           "Object list",
+		reflect.TypeFor[worklist.Change]():         "Restore change",
 		reflect.TypeFor[recreate.Hazard]():         "Hazard of a copy",
 		reflect.TypeFor[nodehealth.NodeStatus]():   "Node",
 		reflect.TypeFor[nodehealth.State]():        "State of a node",

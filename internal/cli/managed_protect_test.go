@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/agentdeploy"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/child"
@@ -228,7 +229,7 @@ func (o operator) protectsWithDeployment(endpoint, webhook string, podCA []byte)
 	runScript(o.TB, `grep "$1" "$2"`, image, o.at("salvor.yaml"))
 
 	o.run(exit.OK, "protect --remove --yes")
-	for _, object := range (agentsetup.Deployment{}).Objects()[1:] {
+	for _, object := range (agentdeploy.Deployment{}).Objects()[1:] {
 		o.wantField(object.Path, "metadata name", absent)
 	}
 	o.run(exit.OK, "protect --remove --yes", "nothing to do")

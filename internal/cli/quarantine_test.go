@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/internal/repair/quarantine/survey"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -53,7 +54,7 @@ func restoredFor(t *testing.T, before apiFixture, present quarantine.Present, fl
 	defer c.Close()
 	_, err = c.SaveSnapshot(t.Context(), before.at("old.db"), nil)
 	check(t, err)
-	p, err := quarantine.Survey(t.Context(), quarantine.Question{DB: before.at("old.db"), Present: present}, true)
+	p, err := survey.Run(t.Context(), survey.Question{DB: before.at("old.db"), Present: present}, true)
 	check(t, err)
 	b := datadir.Build{Image: before.at("old.db"), Dir: before.at("built"), Name: "default", InitialCluster: "default=http://127.0.0.1:1", Token: "new", BumpRevision: 1000, MarkCompacted: true}
 	for _, e := range p.Edits {

@@ -25,6 +25,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -77,9 +78,9 @@ type fields = map[string]any
 
 // create posts objects, each given as "PATH JSON", and returns them as created. "{uid KIND NAME}"
 // is replaced by the UID of an earlier object.
-func (s apiFixture) create(texts ...string) map[recreate.Ref]fields {
+func (s apiFixture) create(texts ...string) map[worklist.Ref]fields {
 	s.Helper()
-	out, uids := map[recreate.Ref]fields{}, []string{}
+	out, uids := map[worklist.Ref]fields{}, []string{}
 	for _, text := range texts {
 		path, text, _ := strings.Cut(text, " ")
 		text = strings.NewReplacer(uids...).Replace(text)
@@ -97,9 +98,9 @@ func (s apiFixture) create(texts ...string) map[recreate.Ref]fields {
 	return out
 }
 
-func refOf(path string, o fields) recreate.Ref {
+func refOf(path string, o fields) worklist.Ref {
 	m := o["metadata"].(fields)
-	r := recreate.Ref{Kind: o["kind"].(string), Name: m["name"].(string), Resource: filepath.Base(path)}
+	r := worklist.Ref{Kind: o["kind"].(string), Name: m["name"].(string), Resource: filepath.Base(path)}
 	r.Namespace, _ = m["namespace"].(string)
 	group, version, grouped := strings.Cut(o["apiVersion"].(string), "/")
 	if r.Group, r.Version = group, version; !grouped {
@@ -109,7 +110,7 @@ func refOf(path string, o fields) recreate.Ref {
 }
 
 // remove deletes an object, and clears its finalizers as the controller manager would.
-func (s apiFixture) remove(r recreate.Ref) {
+func (s apiFixture) remove(r worklist.Ref) {
 	s.Helper()
 	current, there := s.get(r)
 	if !there {
@@ -129,7 +130,7 @@ func (s apiFixture) remove(r recreate.Ref) {
 	}
 }
 
-func (s apiFixture) get(r recreate.Ref) (fields, bool) {
+func (s apiFixture) get(r worklist.Ref) (fields, bool) {
 	s.Helper()
 	o, there, err := s.api.Object(s.Context(), r.Path())
 	check(s.TB, err)
@@ -137,7 +138,7 @@ func (s apiFixture) get(r recreate.Ref) (fields, bool) {
 }
 
 // createShop creates the namespace "shop" with objects of many kinds.
-func (s apiFixture) createShop() map[recreate.Ref]fields {
+func (s apiFixture) createShop() map[worklist.Ref]fields {
 	const core, apps, rbac = "/api/v1/namespaces/shop/", "/apis/apps/v1/namespaces/shop/", "/apis/rbac.authorization.k8s.io/v1/namespaces/shop/"
 	pod := func(more string) string {
 		return `"selector":{"matchLabels":{"a":"b"}},"template":{"metadata":{"labels":{"a":"b"}},"spec":{` + more + `"containers":[{"name":"c","image":"i"}]}}`
@@ -196,7 +197,7 @@ func TestIntegrationUndelete(t *testing.T) {
 			s.remove(r)
 		}
 	}
-	s.remove(recreate.Ref{Version: "v1", Resource: "namespaces", Kind: "Namespace", Name: "shop"})
+	s.remove(worklist.Ref{Version: "v1", Resource: "namespaces", Kind: "Namespace", Name: "shop"})
 
 	preview := s.salvor(exit.OK, "undelete", "--all-in", "shop", "--dry-run")
 	for _, want := range []string{"TO CREATE: 14", "Deployment shop/web", "ReplicaSet shop/web-1: their controllers recreate them", "PersistentVolumeClaim shop/data-old-0: the PersistentVolume gone was deleted",
@@ -246,7 +247,7 @@ func (s apiFixture) undeleteIntoOtherCluster() {
 		s.Errorf("the output does not report the missing CRD:\n%s", out)
 	}
 	there := apiFixture{s.etcdFixture, other.Client(s.TB), other.Etcd, other}
-	for _, r := range []recreate.Ref{
+	for _, r := range []worklist.Ref{
 		{Version: "v1", Resource: "secrets", Kind: "Secret", Namespace: "shop", Name: "password"},
 		{Group: "apps", Version: "v1", Resource: "deployments", Kind: "Deployment", Namespace: "shop", Name: "web"},
 	} {
@@ -257,7 +258,7 @@ func (s apiFixture) undeleteIntoOtherCluster() {
 }
 
 // checkRestored compares the restored objects with the originals.
-func (s apiFixture) checkRestored(before map[recreate.Ref]fields) {
+func (s apiFixture) checkRestored(before map[worklist.Ref]fields) {
 	s.Helper()
 	for r, was := range before {
 		now, there := s.get(r)
@@ -278,7 +279,7 @@ func (s apiFixture) checkRestored(before map[recreate.Ref]fields) {
 		}
 		a, b := recreate.UserFields(r, was), recreate.UserFields(r, now)
 		if r.Name == "widget" {
-			owner, _ := s.get(recreate.Ref{Group: "example.com", Version: "v1", Resource: "widgets", Namespace: "shop", Name: "main"})
+			owner, _ := s.get(worklist.Ref{Group: "example.com", Version: "v1", Resource: "widgets", Namespace: "shop", Name: "main"})
 			uid, _ := recreate.Identity(owner)
 			a["metadata"].(fields)["ownerReferences"].([]any)[0].(fields)["uid"] = uid
 		}
@@ -286,7 +287,7 @@ func (s apiFixture) checkRestored(before map[recreate.Ref]fields) {
 			s.Errorf("%s: %s", r, d)
 		}
 	}
-	volume, _ := s.get(recreate.Ref{Version: "v1", Resource: "persistentvolumes", Name: "kept"})
+	volume, _ := s.get(worklist.Ref{Version: "v1", Resource: "persistentvolumes", Name: "kept"})
 	if spec := volume["spec"].(fields); spec["persistentVolumeReclaimPolicy"] != "Retain" || spec["claimRef"].(fields)["uid"] != nil {
 		s.Errorf("the volume is not ready to be bound to its PVC: %v", spec)
 	}
@@ -327,7 +328,7 @@ func TestIntegrationUndeleteRefused(t *testing.T) {
 		return strings.Contains(s.salvor(exit.OK, "undelete", "cm/disliked", "--dry-run"), "strict.example.com")
 	})
 	s.salvor(exit.Findings, "undelete", "cm/disliked", "--yes")
-	taken := recreate.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "default", Name: "taken"}
+	taken := worklist.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "default", Name: "taken"}
 	if out := s.salvor(exit.Findings, "undelete", "cm/taken", "--yes"); !strings.Contains(unwrapped(out), "they already exist but differ") {
 		t.Errorf("taken:\n%s", out)
 	}
@@ -382,7 +383,7 @@ func TestIntegrationUndeleteAt(t *testing.T) {
 		check(t, err)
 	}
 	mark("two")
-	settings := recreate.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "default", Name: "settings"}
+	settings := worklist.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "default", Name: "settings"}
 	holds := func(want string) {
 		t.Helper()
 		if o, _ := s.get(settings); cmp.Diff(fields{"a": want}, o["data"]) != "" {
@@ -406,7 +407,7 @@ func TestIntegrationUndeleteAt(t *testing.T) {
 }
 
 // velero writes a Velero backup with one object, and returns its path.
-func (s apiFixture) velero(r recreate.Ref) string {
+func (s apiFixture) velero(r worklist.Ref) string {
 	s.Helper()
 	o, _ := s.get(r)
 	text, err := json.Marshal(o)

@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/test/apiserver"
 )
 
@@ -22,7 +22,7 @@ import (
 func TestIntegrationUndeleteContext(t *testing.T) {
 	s, other := newAPIFixture(t), apiserver.Start(t)
 	there := apiFixture{s.etcdFixture, other.Client(t), other.Etcd, other}
-	settings := recreate.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "default", Name: "settings"}
+	settings := worklist.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "default", Name: "settings"}
 	s.create(`/api/v1/namespaces/default/configmaps {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"settings"}}`)
 	s.remove(settings)
 	expect := func(when string, wantOwn, wantOther bool) {

@@ -20,14 +20,15 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/test/integration"
 )
 
 // roundTrip is a cluster with the objects of testdata/roundtrip.yaml.
 type roundTrip struct {
 	apiFixture
-	order    []recreate.Ref
-	original map[recreate.Ref]fields
+	order    []worklist.Ref
+	original map[worklist.Ref]fields
 }
 
 // TestIntegrationRoundTrip compares objects of every kind with their exported and their undeleted copies.
@@ -36,7 +37,7 @@ func TestIntegrationRoundTrip(t *testing.T) {
 	start := func(fill func(apiFixture)) apiFixture { // with this flag, a Service without endpoints is never dialed
 		return newFilledAPIFixture(t, filepath.Join(t.TempDir(), "etcd"), fill, "--enable-aggregator-routing")
 	}
-	s := roundTrip{original: map[recreate.Ref]fields{}}
+	s := roundTrip{original: map[worklist.Ref]fields{}}
 	s.apiFixture = start(func(first apiFixture) {
 		s.apiFixture = first
 		s.createEveryKind()
@@ -88,10 +89,10 @@ func (s apiFixture) shell(script string) string {
 }
 
 // storedKinds returns the preferred version of each kind that can be created and listed.
-func (s *roundTrip) storedKinds() map[string]recreate.Ref {
+func (s *roundTrip) storedKinds() map[string]worklist.Ref {
 	roots, err := s.api.GroupVersionPaths(s.Context())
 	check(s.TB, err)
-	kinds := map[string]recreate.Ref{}
+	kinds := map[string]worklist.Ref{}
 	for _, root := range roots {
 		if strings.Contains(root, "metrics.example.org") { // the APIService has no backend
 			continue
@@ -101,7 +102,7 @@ func (s *roundTrip) storedKinds() map[string]recreate.Ref {
 		group, version := kube.SplitAPIVersion(strings.SplitN(root, "/", 3)[2])
 		for _, r := range resources {
 			if slices.Contains(r.Verbs, "create") && slices.Contains(r.Verbs, "list") {
-				kinds[r.Kind] = recreate.Ref{Group: group, Version: version, Resource: r.Name, Kind: r.Kind, Namespace: map[bool]string{true: "shop"}[r.Namespaced]}
+				kinds[r.Kind] = worklist.Ref{Group: group, Version: version, Resource: r.Name, Kind: r.Kind, Namespace: map[bool]string{true: "shop"}[r.Namespaced]}
 			}
 		}
 	}
@@ -142,7 +143,7 @@ func (s *roundTrip) createEveryKind() {
 	}
 	delete(kinds, "PodSecurityPolicy") // a documented limit
 	for kind, r := range kinds {
-		if !slices.ContainsFunc(s.order, func(r recreate.Ref) bool { return r.Kind == kind }) && recreate.SkipReason(recreate.Object{Ref: r}, false) == "" {
+		if !slices.ContainsFunc(s.order, func(r worklist.Ref) bool { return r.Kind == kind }) && recreate.SkipReason(recreate.Object{Ref: r}, false) == "" {
 			s.Errorf("testdata/roundtrip.yaml has no %s", kind)
 		}
 	}
@@ -164,7 +165,7 @@ func (s *roundTrip) readOriginals() {
 // compare checks that a cluster has the original objects, apart from what a new object cannot have.
 func (s *roundTrip) compare(in apiFixture, exported bool) {
 	s.Helper()
-	essence := func(r recreate.Ref, o fields) fields {
+	essence := func(r worklist.Ref, o fields) fields {
 		b, err := json.Marshal(o)
 		check(s.TB, err)
 		if r.Kind == "Job" { // newer releases also generate its labels with this prefix

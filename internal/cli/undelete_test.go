@@ -21,7 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
 )
@@ -31,7 +31,7 @@ type etcdFixture struct {
 	testing.TB
 	dir   string
 	kv    *clientv3.Client
-	codec *kube.Codec
+	codec *typed.Codec
 }
 
 func newEtcdFixture(t *testing.T) etcdFixture {
@@ -43,7 +43,7 @@ func newEtcdFixture(t *testing.T) etcdFixture {
 	check(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
 	var err error
-	r.codec, err = kube.NewCodec()
+	r.codec, err = typed.NewCodec()
 	check(t, err)
 	r.kv, err = clientv3.New(clientv3.Config{Endpoints: []string{client}, DialTimeout: 10 * time.Second})
 	check(t, err)

@@ -15,19 +15,19 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/changes"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow/undo"
 	"github.com/salvor-project/salvor/test/sample"
 )
 
 // seededObject is an object with a set of settings: its data, its spec or its environment.
 type seededObject struct {
-	recreate.Ref
+	worklist.Ref
 	serverSide bool
 }
 
 func seededObjects() (all []seededObject) {
-	for _, r := range []recreate.Ref{{Resource: "configmaps", Kind: "ConfigMap"}, {Resource: "secrets", Kind: "Secret"}, {Group: "apps", Resource: "deployments", Kind: "Deployment"},
+	for _, r := range []worklist.Ref{{Resource: "configmaps", Kind: "ConfigMap"}, {Resource: "secrets", Kind: "Secret"}, {Group: "apps", Resource: "deployments", Kind: "Deployment"},
 		{Group: "example.com", Resource: "widgets", Kind: "Widget"}, {Group: "example.com", Resource: "vaults", Kind: "Vault"}} { // the last is encrypted too
 		for _, tool := range []string{"client", "server"} {
 			r.Version, r.Name = "v1", r.Resource+"-"+tool

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 func (w generator) nodeName(i int) string { return fmt.Sprintf("node-%03d.example.com", i) }
@@ -152,7 +153,7 @@ func (w generator) customResource(i int) storedObject {
 	name, namespace := fmt.Sprintf("web-%d", i), w.teamNamespace(i)
 	value := func(step int) ([]byte, error) {
 		meta := w.objectMeta("certificate", namespace, name, i, step, "cert-manager", `{"f:spec":{"f:dnsNames":{},"f:secretName":{}}}`)
-		return kube.EncodeCustom(map[string]any{
+		return typed.EncodeCustom(map[string]any{
 			"apiVersion": "cert-manager.io/v1", "kind": "Certificate", "metadata": meta,
 			"spec":   map[string]any{"secretName": name + "-tls", "dnsNames": []string{name + ".example.com"}, "issuerRef": map[string]any{"name": "letsencrypt", "kind": "ClusterIssuer"}},
 			"status": map[string]any{"revision": step + 1, "conditions": []any{map[string]any{"type": "Ready", "status": "True", "message": "Certificate is up to date and has not expired"}}},

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // TeamNamespace is a namespace that Fill creates in a cluster of any size.
@@ -22,7 +23,7 @@ const (
 // DeleteTeamNamespace deletes TeamNamespace as Kubernetes does: it marks it as terminating, deletes
 // its objects one by one, and then removes it. It returns their number, without events and leases.
 func (c *Cluster) DeleteTeamNamespace(ctx context.Context) (objects int, err error) {
-	codec, err := kube.NewCodec()
+	codec, err := typed.NewCodec()
 	if err != nil {
 		return 0, err
 	}

@@ -9,7 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // DefaultObjects is the default size of a demo cluster.
@@ -35,7 +35,7 @@ type Filled struct {
 // number of writes reaches revisions. As in kube-apiserver, each write is a transaction that
 // compares the object's modification revision. Call it only once per cluster.
 func Fill(ctx context.Context, client *clientv3.Client, objects, revisions int) (Filled, error) {
-	codec, err := kube.NewCodec()
+	codec, err := typed.NewCodec()
 	if err != nil {
 		return Filled{}, err
 	}

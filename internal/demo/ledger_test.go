@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // writeLedger writes a ledger with these lines and returns its path.
@@ -121,7 +122,7 @@ func TestLedgerIgnoresTornLineAndRejectsCorruptLine(t *testing.T) {
 }
 
 func TestPopulationIsDistinctAndDecodable(t *testing.T) {
-	codec, err := kube.NewCodec()
+	codec, err := typed.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +163,7 @@ func TestPopulationIsDistinctAndDecodable(t *testing.T) {
 }
 
 func TestGeneratedPodsDecode(t *testing.T) {
-	codec, err := kube.NewCodec()
+	codec, err := typed.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // storedObject is one Kubernetes object in the demo: its key, and its value after any number of
@@ -42,14 +42,14 @@ type kindShare struct {
 
 // generator builds objects that refer to a common set of namespaces and nodes.
 type generator struct {
-	codec      *kube.Codec
+	codec      *typed.Codec
 	namespaces []string
 	nodes      int
 	created    time.Time
 }
 
 // newGenerator returns the generator for a cluster of n objects.
-func newGenerator(codec *kube.Codec, n int) generator {
+func newGenerator(codec *typed.Codec, n int) generator {
 	w := generator{codec: codec, nodes: max(3, n/80), created: time.Date(2025, 6, 1, 8, 0, 0, 0, time.UTC)}
 	w.namespaces = []string{"default", "kube-system", "kube-public", "kube-node-lease", demoNamespace}
 	for i := len(w.namespaces); i < max(8, n/200); i++ {
@@ -82,7 +82,7 @@ func shares() []kindShare {
 
 // population returns n objects: first those that every cluster has, then the mix from shares, and
 // then custom resources until there are n.
-func population(codec *kube.Codec, n int) ([]storedObject, error) {
+func population(codec *typed.Codec, n int) ([]storedObject, error) {
 	w := newGenerator(codec, n)
 	var all []storedObject
 	add := func(count, churn int, lease leaseClass, make func(w generator, i, step int) runtime.Object) error {

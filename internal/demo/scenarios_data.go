@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // tunePowerCut makes m1 commit to its db immediately. The dbs of m2 and m3 stay behind their WALs,
@@ -238,7 +239,7 @@ func (c *Cluster) largestDBSize(ctx context.Context) (int64, error) {
 
 // writeUntilFull rewrites one large object, as a controller in a loop does.
 func writeUntilFull(ctx context.Context, client *clientv3.Client) error {
-	value, err := kube.EncodeCustom(map[string]any{
+	value, err := typed.EncodeCustom(map[string]any{
 		"apiVersion": "example.com/v1", "kind": "Report", "spec": strings.Repeat("x", runawayValue),
 		"metadata": map[string]any{"name": "runaway", "namespace": demoNamespace},
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // writeWorkers write concurrently, each pausing for writeInterval between writes. A few hundred
@@ -31,7 +32,7 @@ const (
 // responses are counted in Stats.Refused.
 type Writer struct {
 	client      *clientv3.Client
-	codec       *kube.Codec
+	codec       *typed.Codec
 	ledger      *ledger
 	witnessPath string
 	stop        context.CancelFunc
@@ -64,7 +65,7 @@ type Stats struct {
 // StartWriter creates the writer's namespace if necessary and starts writing. It uses the cluster's
 // ledger and witness file. The caller must call Stop.
 func (c *Cluster) StartWriter(ctx context.Context) (*Writer, error) {
-	codec, err := kube.NewCodec()
+	codec, err := typed.NewCodec()
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +93,7 @@ func (c *Cluster) StartWriter(ctx context.Context) (*Writer, error) {
 }
 
 // ensureNamespace creates the writer's namespace if it is missing, and returns the cluster's revision.
-func ensureNamespace(ctx context.Context, client *clientv3.Client, codec *kube.Codec) (int64, error) {
+func ensureNamespace(ctx context.Context, client *clientv3.Client, codec *typed.Codec) (int64, error) {
 	w := generator{codec: codec, namespaces: []string{demoNamespace}, nodes: 1}
 	value, err := codec.Encode(w.namespace(0, 0))
 	if err != nil {

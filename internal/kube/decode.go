@@ -49,10 +49,10 @@ type Metadata struct {
 	Provider, KeyName string
 }
 
-// prefixProtobuf is the magic of protobuf.Serializer, prefixEncrypted that of
+// PrefixProtobuf is the magic of protobuf.Serializer, prefixEncrypted that of
 // k8s.io/apiserver/pkg/server/options/encryptionconfig.
 const (
-	prefixProtobuf  = "k8s\x00"
+	PrefixProtobuf  = "k8s\x00"
 	prefixEncrypted = "k8s:enc:"
 )
 
@@ -68,7 +68,7 @@ func isJSONObject(value []byte) bool {
 // Damage outside the metadata of a protobuf object can go unnoticed; see [Codec.DecodeInto].
 func Decode(key string, value []byte) (Metadata, error) {
 	switch {
-	case bytes.HasPrefix(value, []byte(prefixProtobuf)):
+	case bytes.HasPrefix(value, []byte(PrefixProtobuf)):
 		return decodeProtobuf(key, value)
 	case IsEncrypted(value):
 		return decodeEncrypted(key, value)
@@ -88,7 +88,7 @@ func Decode(key string, value []byte) (Metadata, error) {
 // PartialObjectMetadata has the same layout and skips all other fields.
 func decodeProtobuf(key string, value []byte) (Metadata, error) {
 	var envelope runtime.Unknown
-	if err := envelope.Unmarshal(value[len(prefixProtobuf):]); err != nil {
+	if err := envelope.Unmarshal(value[len(PrefixProtobuf):]); err != nil {
 		return Metadata{}, i18n.Errorf("decode %s: protobuf envelope: %w", key, err)
 	}
 	if envelope.Kind == "" || envelope.APIVersion == "" {
@@ -150,4 +150,26 @@ func SplitAPIVersion(apiVersion string) (group, version string) {
 		return g, v
 	}
 	return "", apiVersion
+}
+
+// Unmarshal decodes a stored protobuf or JSON value into a built-in type. It does not check the
+// kind, which the caller knows from the key.
+func Unmarshal(value []byte, obj interface{ Unmarshal([]byte) error }) error {
+	switch {
+	case bytes.HasPrefix(value, []byte(PrefixProtobuf)):
+		var envelope runtime.Unknown
+		if err := envelope.Unmarshal(value[len(PrefixProtobuf):]); err != nil {
+			return i18n.Errorf("read stored object: %w", err)
+		}
+		if err := obj.Unmarshal(envelope.Raw); err != nil {
+			return i18n.Errorf("read stored %s: %w", envelope.Kind, err)
+		}
+		return nil
+	case bytes.HasPrefix(value, []byte(prefixEncrypted)):
+		return i18n.Errorf("read stored object: the value is encrypted")
+	}
+	if err := json.Unmarshal(value, obj); err != nil {
+		return i18n.Errorf("read stored object: %w", err)
+	}
+	return nil
 }

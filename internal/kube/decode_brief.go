@@ -11,12 +11,12 @@ import (
 // DecodeBrief is a faster [Decode] that allocates little, for scanning many objects. From a
 // protobuf value it reads only the kind, UID, owners, deletion flag and, if requested, the labels.
 func DecodeBrief(key string, value []byte, labels bool) (Metadata, error) {
-	if !bytes.HasPrefix(value, []byte(prefixProtobuf)) {
+	if !bytes.HasPrefix(value, []byte(PrefixProtobuf)) {
 		return Decode(key, value)
 	}
 	o := Metadata{Encoding: Protobuf}
 	var raw []byte
-	err := eachField(value[len(prefixProtobuf):], func(number protowire.Number, v []byte) error {
+	err := eachField(value[len(PrefixProtobuf):], func(number protowire.Number, v []byte) error {
 		switch number {
 		case 1: // runtime.Unknown.typeMeta
 			return o.parseTypeMeta(v)
@@ -125,10 +125,10 @@ func (o *Metadata) parseLabel(entry []byte) error {
 	return err
 }
 
-// decodePodPlacement reads nodeName (spec, field 10) and phase (status, field 1) of a
+// DecodePodPlacement reads nodeName (spec, field 10) and phase (status, field 1) of a
 // protobuf pod (k8s.io/api/core/v1/generated.proto).
-func decodePodPlacement(value []byte) (node, phase string, err error) {
-	err = eachField(value[len(prefixProtobuf):], func(number protowire.Number, raw []byte) error {
+func DecodePodPlacement(value []byte) (node, phase string, err error) {
+	err = eachField(value[len(PrefixProtobuf):], func(number protowire.Number, raw []byte) error {
 		if number != 2 { // runtime.Unknown.raw
 			return nil
 		}

@@ -1,4 +1,4 @@
-package kube
+package kube_test
 
 import (
 	"maps"
@@ -8,12 +8,15 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // storedTestPod returns a stored Pod with every field that DecodeBrief reads, and many others.
 func storedTestPod(t testing.TB) []byte {
 	t.Helper()
-	c, err := NewCodec()
+	c, err := typed.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,11 +36,11 @@ func storedTestPod(t testing.TB) []byte {
 // expectBriefMatchesFull compares DecodeBrief with Decode on the same value.
 func expectBriefMatchesFull(t *testing.T, value []byte) {
 	t.Helper()
-	full, err := Decode("/registry/pods/default/web", value)
+	full, err := kube.Decode("/registry/pods/default/web", value)
 	if err != nil {
 		return
 	}
-	o, err := DecodeBrief("/registry/pods/default/web", value, true)
+	o, err := kube.DecodeBrief("/registry/pods/default/web", value, true)
 	if err != nil {
 		t.Fatalf("Decode succeeded, but DecodeBrief failed: %v", err)
 	}
@@ -49,14 +52,14 @@ func expectBriefMatchesFull(t *testing.T, value []byte) {
 func TestDecodeBrief(t *testing.T) {
 	b := storedTestPod(t)
 	expectBriefMatchesFull(t, b)
-	if o, err := DecodeBrief("/registry/pods/default/web", b, false); err != nil || o.Labels != nil || o.UID != "uid-1" || !o.Deleting || len(o.Owners) != 2 {
+	if o, err := kube.DecodeBrief("/registry/pods/default/web", b, false); err != nil || o.Labels != nil || o.UID != "uid-1" || !o.Deleting || len(o.Owners) != 2 {
 		t.Errorf("got %+v, %v; want UID, deletion flag and owners, but no labels", o, err)
 	}
-	if node, runs, err := PodNode(b); err != nil || node != "node-1" || runs {
+	if node, runs, err := typed.PodNode(b); err != nil || node != "node-1" || runs {
 		t.Errorf("PodNode = %s, %v, %v; want node-1 and false", node, runs, err)
 	}
-	for _, broken := range [][]byte{b[:len(b)/2], []byte(prefixProtobuf), []byte(prefixProtobuf + "\xff\xff")} {
-		if _, err := DecodeBrief("/registry/pods/default/web", broken, true); err == nil {
+	for _, broken := range [][]byte{b[:len(b)/2], []byte(kube.PrefixProtobuf), []byte(kube.PrefixProtobuf + "\xff\xff")} {
+		if _, err := kube.DecodeBrief("/registry/pods/default/web", broken, true); err == nil {
 			t.Errorf("%q: got no error, want one", broken[:min(len(broken), 20)])
 		}
 	}
@@ -65,9 +68,9 @@ func TestDecodeBrief(t *testing.T) {
 func FuzzGlimpse(f *testing.F) {
 	f.Add(storedTestPod(f))
 	f.Fuzz(func(t *testing.T, value []byte) {
-		_, _ = DecodeBrief("/registry/pods/default/web", value, true)
-		_, _, _ = PodNode(value)
-		_, _ = ReadCRD(value)
-		_, _ = APIServiceBackend(value)
+		_, _ = kube.DecodeBrief("/registry/pods/default/web", value, true)
+		_, _, _ = typed.PodNode(value)
+		_, _ = kube.ReadCRD(value)
+		_, _ = kube.APIServiceBackend(value)
 	})
 }

@@ -68,7 +68,7 @@ func writeSpec(w io.Writer, meta Metadata, value []byte) error {
 	const rawField, metadataField, statusField = 2, 1, 3
 	hasStatus := meta.Generation > 0 || slices.Contains([]string{"Pod", "Service", "Namespace", "PersistentVolume",
 		"PersistentVolumeClaim", "ResourceQuota", "HorizontalPodAutoscaler"}, meta.Kind)
-	return eachField(value[len(prefixProtobuf):], func(number protowire.Number, raw []byte) error {
+	return eachField(value[len(PrefixProtobuf):], func(number protowire.Number, raw []byte) error {
 		if number != rawField {
 			return nil
 		}

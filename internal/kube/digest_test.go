@@ -1,4 +1,4 @@
-package kube
+package kube_test
 
 import (
 	"encoding/json"
@@ -7,10 +7,13 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 func TestDigestChangesOnlyWithWhatUsersWrite(t *testing.T) {
-	codec, err := NewCodec()
+	codec, err := typed.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,8 +41,8 @@ func TestDigestChangesOnlyWithWhatUsersWrite(t *testing.T) {
 		"recreated":  {func(d *appsv1.Deployment) { d.UID = "other" }, true},
 	} {
 		for i, value := range encodings(c.edit) {
-			d := Digest(key, value, 1, 2)
-			if got := !d.Automatic && d.Sum != Digest(key, before[i], 1, 1).Sum; got != c.counts {
+			d := kube.Digest(key, value, 1, 2)
+			if got := !d.Automatic && d.Sum != kube.Digest(key, before[i], 1, 1).Sum; got != c.counts {
 				t.Errorf("%s, encoding %d: counts as a change: got %t, want %t", name, i, got, c.counts)
 			}
 		}

@@ -191,7 +191,7 @@ func (k encryptionKey) decryptCBC(body []byte) ([]byte, error) {
 		return nil, i18n.Errorf("invalid padding: wrong key")
 	}
 	// CBC is not authenticated, and a wrong key yields valid padding once in 256 tries.
-	if !bytes.HasPrefix(plain, []byte(prefixProtobuf)) && !isJSONObject(plain) {
+	if !bytes.HasPrefix(plain, []byte(PrefixProtobuf)) && !isJSONObject(plain) {
 		return nil, i18n.Errorf("the decrypted value is not a Kubernetes object")
 	}
 	return plain, nil

@@ -1,4 +1,4 @@
-package kube
+package kube_test
 
 import (
 	"testing"
@@ -7,6 +7,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 func TestImages(t *testing.T) {
@@ -24,7 +26,7 @@ func TestImages(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(want, Images(value)); diff != "" {
+		if diff := cmp.Diff(want, typed.Images(value)); diff != "" {
 			t.Errorf("%T (-want +got):\n%s", o, diff)
 		}
 	}
@@ -37,7 +39,7 @@ func TestImages(t *testing.T) {
 		"k8s\x00broken":            nil,
 		"":                         nil,
 	} {
-		if diff := cmp.Diff(want, Images([]byte(value))); diff != "" {
+		if diff := cmp.Diff(want, typed.Images([]byte(value))); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", value, diff)
 		}
 	}

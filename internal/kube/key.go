@@ -1,14 +1,6 @@
 package kube
 
-import (
-	"strings"
-
-	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-
-	"github.com/salvor-project/salvor/internal/base/i18n"
-)
+import "strings"
 
 // Root is the prefix of all keys that kube-apiserver stores (--etcd-prefix), with a trailing slash.
 const Root = "/registry/"
@@ -29,52 +21,6 @@ func (p ObjectKey) String() string {
 		return Root + p.Resource + "/" + p.Name
 	}
 	return Root + p.Resource + "/" + p.Namespace + "/" + p.Name
-}
-
-// builtinKeyPrefix returns the key prefix of a built-in kind, relative to /registry, and whether it is
-// namespaced. For some kinds kube-apiserver still uses an old name (k8s.io/kubernetes
-// pkg/kubeapiserver/default_storage_factory_builder.go: SpecialDefaultResourcePrefixes).
-func builtinKeyPrefix(gk schema.GroupKind) (path string, namespaced, ok bool) {
-	switch gk {
-	case schema.GroupKind{Kind: "Node"}:
-		return "minions", false, true
-	case schema.GroupKind{Kind: "Service"}:
-		return "services/specs", true, true
-	case schema.GroupKind{Kind: "Endpoints"}:
-		return "services/endpoints", true, true
-	case schema.GroupKind{Kind: "ReplicationController"}:
-		return "controllers", true, true
-	case schema.GroupKind{Kind: "Namespace"}, schema.GroupKind{Kind: "PersistentVolume"},
-		schema.GroupKind{Group: "rbac.authorization.k8s.io", Kind: "ClusterRole"},
-		schema.GroupKind{Group: "rbac.authorization.k8s.io", Kind: "ClusterRoleBinding"}:
-		return strings.ToLower(gk.Kind) + "s", false, true
-	}
-	switch gk.Group {
-	case "", "apps", "coordination.k8s.io", "discovery.k8s.io", "rbac.authorization.k8s.io":
-		return strings.ToLower(gk.Kind) + "s", true, true
-	}
-	return "", false, false
-}
-
-// Key returns the key under which kube-apiserver stores an object of a built-in kind.
-func (c *Codec) Key(obj runtime.Object) (string, error) {
-	gvk, err := c.kind(obj)
-	if err != nil {
-		return "", err
-	}
-	m, err := meta.Accessor(obj)
-	if err != nil {
-		return "", i18n.Errorf("build the key of a %s: %w", gvk.Kind, err)
-	}
-	path, namespaced, ok := builtinKeyPrefix(gvk.GroupKind())
-	if !ok {
-		return "", i18n.Errorf("build the key of a %s: unknown kind", gvk.Kind)
-	}
-	if namespaced != (m.GetNamespace() != "") || m.GetName() == "" {
-		return "", i18n.Errorf("build the key of %s %q in namespace %q: invalid name or namespace for this kind",
-			gvk.Kind, m.GetName(), m.GetNamespace())
-	}
-	return ObjectKey{Resource: path, Namespace: m.GetNamespace(), Name: m.GetName()}.String(), nil
 }
 
 // CustomKey returns the key of a custom resource. namespace is empty if it is cluster-scoped.

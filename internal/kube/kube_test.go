@@ -1,4 +1,4 @@
-package kube
+package kube_test
 
 import (
 	"encoding/hex"
@@ -15,6 +15,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 var createdAt = time.Date(2025, 3, 4, 5, 6, 7, 0, time.UTC)
@@ -23,9 +26,9 @@ func testMeta(namespace, name string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: namespace, Name: name, UID: types.UID("uid-" + name), CreationTimestamp: metav1.NewTime(createdAt)}
 }
 
-func codec(t *testing.T) *Codec {
+func codec(t *testing.T) *typed.Codec {
 	t.Helper()
-	c, err := NewCodec()
+	c, err := typed.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,20 +42,20 @@ func TestKeysAndValuesOfBuiltInKinds(t *testing.T) {
 	for _, k := range []struct {
 		obj  runtime.Object
 		key  string
-		want Metadata
+		want kube.Metadata
 	}{
-		{&corev1.Pod{ObjectMeta: testMeta("default", "x")}, "/registry/pods/default/x", Metadata{Version: "v1", Kind: "Pod", Namespace: "default"}},
-		{&corev1.Service{ObjectMeta: testMeta("default", "x")}, "/registry/services/specs/default/x", Metadata{Version: "v1", Kind: "Service", Namespace: "default"}},
-		{&corev1.Endpoints{ObjectMeta: testMeta("default", "x")}, "/registry/services/endpoints/default/x", Metadata{Version: "v1", Kind: "Endpoints", Namespace: "default"}}, //nolint:staticcheck // still stored by every cluster
-		{&corev1.Node{ObjectMeta: testMeta("", "x")}, "/registry/minions/x", Metadata{Version: "v1", Kind: "Node"}},
-		{&corev1.Namespace{ObjectMeta: testMeta("", "x")}, "/registry/namespaces/x", Metadata{Version: "v1", Kind: "Namespace"}},
-		{&corev1.Event{ObjectMeta: testMeta("default", "x")}, "/registry/events/default/x", Metadata{Version: "v1", Kind: "Event", Namespace: "default"}},
-		{&corev1.ServiceAccount{ObjectMeta: testMeta("default", "x")}, "/registry/serviceaccounts/default/x", Metadata{Version: "v1", Kind: "ServiceAccount", Namespace: "default"}},
-		{&appsv1.Deployment{ObjectMeta: testMeta("default", "x")}, "/registry/deployments/default/x", Metadata{Group: "apps", Version: "v1", Kind: "Deployment", Namespace: "default"}},
-		{&coordinationv1.Lease{ObjectMeta: testMeta("kube-node-lease", "x")}, "/registry/leases/kube-node-lease/x", Metadata{Group: "coordination.k8s.io", Version: "v1", Kind: "Lease", Namespace: "kube-node-lease"}},
-		{&discoveryv1.EndpointSlice{ObjectMeta: testMeta("default", "x")}, "/registry/endpointslices/default/x", Metadata{Group: "discovery.k8s.io", Version: "v1", Kind: "EndpointSlice", Namespace: "default"}},
-		{&rbacv1.ClusterRole{ObjectMeta: testMeta("", "x")}, "/registry/clusterroles/x", Metadata{Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "ClusterRole"}},
-		{&rbacv1.RoleBinding{ObjectMeta: testMeta("default", "x")}, "/registry/rolebindings/default/x", Metadata{Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "RoleBinding", Namespace: "default"}},
+		{&corev1.Pod{ObjectMeta: testMeta("default", "x")}, "/registry/pods/default/x", kube.Metadata{Version: "v1", Kind: "Pod", Namespace: "default"}},
+		{&corev1.Service{ObjectMeta: testMeta("default", "x")}, "/registry/services/specs/default/x", kube.Metadata{Version: "v1", Kind: "Service", Namespace: "default"}},
+		{&corev1.Endpoints{ObjectMeta: testMeta("default", "x")}, "/registry/services/endpoints/default/x", kube.Metadata{Version: "v1", Kind: "Endpoints", Namespace: "default"}}, //nolint:staticcheck // still stored by every cluster
+		{&corev1.Node{ObjectMeta: testMeta("", "x")}, "/registry/minions/x", kube.Metadata{Version: "v1", Kind: "Node"}},
+		{&corev1.Namespace{ObjectMeta: testMeta("", "x")}, "/registry/namespaces/x", kube.Metadata{Version: "v1", Kind: "Namespace"}},
+		{&corev1.Event{ObjectMeta: testMeta("default", "x")}, "/registry/events/default/x", kube.Metadata{Version: "v1", Kind: "Event", Namespace: "default"}},
+		{&corev1.ServiceAccount{ObjectMeta: testMeta("default", "x")}, "/registry/serviceaccounts/default/x", kube.Metadata{Version: "v1", Kind: "ServiceAccount", Namespace: "default"}},
+		{&appsv1.Deployment{ObjectMeta: testMeta("default", "x")}, "/registry/deployments/default/x", kube.Metadata{Group: "apps", Version: "v1", Kind: "Deployment", Namespace: "default"}},
+		{&coordinationv1.Lease{ObjectMeta: testMeta("kube-node-lease", "x")}, "/registry/leases/kube-node-lease/x", kube.Metadata{Group: "coordination.k8s.io", Version: "v1", Kind: "Lease", Namespace: "kube-node-lease"}},
+		{&discoveryv1.EndpointSlice{ObjectMeta: testMeta("default", "x")}, "/registry/endpointslices/default/x", kube.Metadata{Group: "discovery.k8s.io", Version: "v1", Kind: "EndpointSlice", Namespace: "default"}},
+		{&rbacv1.ClusterRole{ObjectMeta: testMeta("", "x")}, "/registry/clusterroles/x", kube.Metadata{Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "ClusterRole"}},
+		{&rbacv1.RoleBinding{ObjectMeta: testMeta("default", "x")}, "/registry/rolebindings/default/x", kube.Metadata{Group: "rbac.authorization.k8s.io", Version: "v1", Kind: "RoleBinding", Namespace: "default"}},
 	} {
 		key, err := c.Key(k.obj)
 		if err != nil || key != k.key {
@@ -62,15 +65,15 @@ func TestKeysAndValuesOfBuiltInKinds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := Decode(key, value)
+		got, err := kube.Decode(key, value)
 		if err != nil {
 			t.Fatal(err)
 		}
-		k.want.Encoding, k.want.Name, k.want.UID, k.want.Created = Protobuf, "x", "uid-x", createdAt
+		k.want.Encoding, k.want.Name, k.want.UID, k.want.Created = kube.Protobuf, "x", "uid-x", createdAt
 		if d := cmp.Diff(k.want, got); d != "" {
 			t.Errorf("%s (-want +got):\n%s", key, d)
 		}
-		p, ok := Split(key)
+		p, ok := kube.Split(key)
 		if !ok || p.String() != key || p.Name != "x" || p.Namespace != k.want.Namespace {
 			t.Errorf("split %s: %+v %v", key, p, ok)
 		}
@@ -120,7 +123,7 @@ func TestDecodeIntoIsStrict(t *testing.T) {
 }
 
 func TestCustomResourcesAreJSON(t *testing.T) {
-	value, err := EncodeCustom(map[string]any{
+	value, err := typed.EncodeCustom(map[string]any{
 		"apiVersion": "cert-manager.io/v1", "kind": "Certificate",
 		"metadata": map[string]any{"name": "web", "namespace": "shop", "uid": "u1", "creationTimestamp": "2025-03-04T05:06:07Z"},
 		"spec":     map[string]any{"secretName": "web-tls"},
@@ -128,16 +131,16 @@ func TestCustomResourcesAreJSON(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	key := CustomKey("cert-manager.io", "certificates", "shop", "web")
+	key := kube.CustomKey("cert-manager.io", "certificates", "shop", "web")
 	if key != "/registry/cert-manager.io/certificates/shop/web" {
 		t.Errorf("key %s", key)
 	}
-	got, err := Decode(key, value)
-	want := Metadata{Encoding: JSON, Group: "cert-manager.io", Version: "v1", Kind: "Certificate", Namespace: "shop", Name: "web", UID: "u1", Created: createdAt}
+	got, err := kube.Decode(key, value)
+	want := kube.Metadata{Encoding: kube.JSON, Group: "cert-manager.io", Version: "v1", Kind: "Certificate", Namespace: "shop", Name: "web", UID: "u1", Created: createdAt}
 	if d := cmp.Diff(want, got); err != nil || d != "" {
 		t.Errorf("%v (-want +got):\n%s", err, d)
 	}
-	if _, err := EncodeCustom(map[string]any{"kind": "X"}); err == nil {
+	if _, err := typed.EncodeCustom(map[string]any{"kind": "X"}); err == nil {
 		t.Error("encoded an object without apiVersion")
 	}
 }
@@ -145,23 +148,23 @@ func TestCustomResourcesAreJSON(t *testing.T) {
 func TestDecodeEncryptedAndInvalidValues(t *testing.T) {
 	for _, k := range []struct {
 		key, value string
-		want       Metadata
+		want       kube.Metadata
 		err        string
 	}{
-		{"/registry/secrets/a/b", "k8s:enc:aescbc:v1:key1:\x00\x01:\x02", Metadata{Encoding: Encrypted, Provider: "aescbc", KeyName: "key1"}, ""},
-		{"/registry/secrets/a/b", "k8s:enc:kms:v2:vault:\x0a\x00", Metadata{Encoding: Encrypted, Provider: "kms", KeyName: "vault"}, ""},
-		{"/registry/secrets/a/b", "k8s:enc:aes", Metadata{}, "incomplete"},
-		{"compact_rev_key", "1234", Metadata{Encoding: Plain}, ""},
-		{"/registry/pods/a/b", "1234", Metadata{}, "neither"},
-		{"/registry/pods/a/b", "", Metadata{}, "neither"},
-		{"/registry/pods/a/b", "k8s\x00", Metadata{}, "has no kind"},
-		{"/registry/pods/a/b", "k8s\x00\xff\xff\xff", Metadata{}, "envelope"},
-		{"/registry/x.io/y/b", "{\"kind\":", Metadata{}, "JSON"},
-		{"/registry/x.io/y/b", "{}", Metadata{}, "lacks kind"},
-		{"/coreos.com/network/config", `{"Network":"10.0.0.0/8"}`, Metadata{Encoding: Plain}, ""},
-		{"/salvor/told", `{"failing":`, Metadata{Encoding: Plain}, ""},
+		{"/registry/secrets/a/b", "k8s:enc:aescbc:v1:key1:\x00\x01:\x02", kube.Metadata{Encoding: kube.Encrypted, Provider: "aescbc", KeyName: "key1"}, ""},
+		{"/registry/secrets/a/b", "k8s:enc:kms:v2:vault:\x0a\x00", kube.Metadata{Encoding: kube.Encrypted, Provider: "kms", KeyName: "vault"}, ""},
+		{"/registry/secrets/a/b", "k8s:enc:aes", kube.Metadata{}, "incomplete"},
+		{"compact_rev_key", "1234", kube.Metadata{Encoding: kube.Plain}, ""},
+		{"/registry/pods/a/b", "1234", kube.Metadata{}, "neither"},
+		{"/registry/pods/a/b", "", kube.Metadata{}, "neither"},
+		{"/registry/pods/a/b", "k8s\x00", kube.Metadata{}, "has no kind"},
+		{"/registry/pods/a/b", "k8s\x00\xff\xff\xff", kube.Metadata{}, "envelope"},
+		{"/registry/x.io/y/b", "{\"kind\":", kube.Metadata{}, "JSON"},
+		{"/registry/x.io/y/b", "{}", kube.Metadata{}, "lacks kind"},
+		{"/coreos.com/network/config", `{"Network":"10.0.0.0/8"}`, kube.Metadata{Encoding: kube.Plain}, ""},
+		{"/salvor/told", `{"failing":`, kube.Metadata{Encoding: kube.Plain}, ""},
 	} {
-		got, err := Decode(k.key, []byte(k.value))
+		got, err := kube.Decode(k.key, []byte(k.value))
 		if (err == nil) != (k.err == "") || (err != nil && !strings.Contains(err.Error(), k.err)) {
 			t.Errorf("%q: %v, want %q", k.value, err, k.err)
 		}
@@ -172,7 +175,7 @@ func TestDecodeEncryptedAndInvalidValues(t *testing.T) {
 }
 
 func TestSplitAndInvalidKeys(t *testing.T) {
-	for key, want := range map[string]ObjectKey{
+	for key, want := range map[string]kube.ObjectKey{
 		"/registry/masterleases/10.0.0.1":                         {Resource: "masterleases", Name: "10.0.0.1"},
 		"/registry/apiregistration.k8s.io/apiservices/v1.":        {Resource: "apiregistration.k8s.io/apiservices", Name: "v1."},
 		"/registry/services/specs/default/kubernetes":             {Resource: "services/specs", Namespace: "default", Name: "kubernetes"},
@@ -182,7 +185,7 @@ func TestSplitAndInvalidKeys(t *testing.T) {
 		"/registry/clusterroles/system:controller:job-controller": {Resource: "clusterroles", Name: "system:controller:job-controller"},
 		"/registry/health":                                        {}, "/registry/pods/": {}, "compact_rev_key": {},
 	} {
-		got, ok := Split(key)
+		got, ok := kube.Split(key)
 		if ok != (want.Name != "") {
 			t.Errorf("Split(%s): got ok = %v, want %v", key, ok, !ok)
 		}
@@ -198,7 +201,7 @@ func TestSplitAndInvalidKeys(t *testing.T) {
 			t.Errorf("%T: key %s, want an error", obj, key)
 		}
 	}
-	if MasterLeaseKey("10.0.0.1") != "/registry/masterleases/10.0.0.1" {
+	if kube.MasterLeaseKey("10.0.0.1") != "/registry/masterleases/10.0.0.1" {
 		t.Error("MasterLeaseKey returned the wrong key")
 	}
 }
@@ -208,7 +211,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add("/registry/x.io/y/b", []byte(`{"apiVersion":"v1","kind":"X","metadata":{}}`))
 	f.Add("/registry/secrets/a/b", []byte("k8s:enc:aescbc:v1:key1:x"))
 	f.Fuzz(func(t *testing.T, key string, value []byte) {
-		if o, err := Decode(key, value); err == nil && o.Encoding == "" {
+		if o, err := kube.Decode(key, value); err == nil && o.Encoding == "" {
 			t.Errorf("no encoding and no error for %q", value)
 		}
 	})
@@ -222,16 +225,16 @@ func TestRemovedInMinor(t *testing.T) {
 		"extensions/v1beta1": 0, "policy/v1beta1": 0, "storage.k8s.io/v1beta1": 0, "networking.k8s.io/v1beta1": 0, "apps/v1": 0,
 	} {
 		group, v, _ := strings.Cut(version, "/")
-		if got := RemovedInMinor(group, v); got != want {
+		if got := kube.RemovedInMinor(group, v); got != want {
 			t.Errorf("%s: %d, want %d", version, got, want)
 		}
 	}
 }
 
 func TestKeyNameWithColonIsConfigured(t *testing.T) {
-	e := Encryption{Names: []string{"aescbc/key-10:00"}}
+	e := kube.Encryption{Names: []string{"aescbc/key-10:00"}}
 	for prefix, want := range map[string]bool{"aescbc:v1:key-10:00": true, "aescbc:v1:key-1": false, "aesgcm:v1:key-10:00": false} {
-		if o, err := Decode("/registry/secrets/a/b", []byte("k8s:enc:"+prefix+":data")); err != nil || e.Has(o.Provider, o.KeyName) != want {
+		if o, err := kube.Decode("/registry/secrets/a/b", []byte("k8s:enc:"+prefix+":data")); err != nil || e.Has(o.Provider, o.KeyName) != want {
 			t.Errorf("%s: got %+v, %v; want configured = %t", prefix, o, err, want)
 		}
 	}

@@ -22,7 +22,7 @@ func DiffersOnlyInStatus(resource string, a, b []byte) bool {
 
 // intentOf returns the parts of a value that users set, or nil if it is not valid protobuf.
 func intentOf(value []byte) (parts [][]byte) {
-	envelope, isProtobuf := bytes.CutPrefix(value, []byte(prefixProtobuf))
+	envelope, isProtobuf := bytes.CutPrefix(value, []byte(PrefixProtobuf))
 	addMeta := func(number protowire.Number, v []byte) error {
 		if number != 17 { // managedFields
 			parts = append(parts, v)

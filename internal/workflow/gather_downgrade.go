@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/repair/downgrade"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
@@ -45,7 +46,7 @@ func (g *gathering) prepareDowngrade(ctx context.Context) error {
 	if target.Point = point; began.After(g.earlier.Taken) {
 		beforeUpgrade = source.At(began.Format(time.RFC3339Nano))
 	}
-	changesFiles := slices.ContainsFunc(g.choices.Setups, func(p downgrade.Proposal) bool { return len(p.Edits) > 0 })
+	changesFiles := slices.ContainsFunc(g.choices.Setups, func(p hostfiles.Downgrade) bool { return len(p.Edits) > 0 })
 	switch needsData := target.NeedsData(g.Facts); {
 	case !changesFiles && !needsData:
 		return i18n.WithHint(i18n.Errorf("%w: the control plane already has the files of backup %s (Kubernetes %s)", plan.ErrRefused, target.Backup, target.Version),
@@ -152,7 +153,7 @@ func (g *gathering) searchBackups(ctx context.Context, v *backup.Vault, of catal
 func (g *gathering) nodesToAsk() (hosts []string) {
 	for _, n := range g.fleet.Config.Kubernetes.Nodes {
 		seen, _ := g.Facts.Host(n.Host)
-		asked := slices.ContainsFunc(g.choices.Setups, func(p downgrade.Proposal) bool { return p.Host == n.Host })
+		asked := slices.ContainsFunc(g.choices.Setups, func(p hostfiles.Downgrade) bool { return p.Host == n.Host })
 		if seen.Reached.OK && len(seen.ResetFiles()) == 0 && !asked {
 			hosts = append(hosts, n.Host)
 		}
@@ -165,7 +166,7 @@ func (g *gathering) askForSetups(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, SurveyTimeout)
 	defer cancel()
 	cfg, nodes := g.fleet.Config, g.nodesToAsk()
-	proposals := make([]downgrade.Proposal, len(nodes))
+	proposals := make([]hostfiles.Downgrade, len(nodes))
 	var group errgroup.Group
 	group.SetLimit(plan.BatchSize)
 	for i, host := range nodes {
@@ -187,8 +188,8 @@ func (g *gathering) askForSetups(ctx context.Context) error {
 	return g.stageSetups(ctx, proposals)
 }
 
-func (g *gathering) stageSetups(ctx context.Context, proposals []downgrade.Proposal) error {
-	proposals = slices.DeleteFunc(slices.Clone(proposals), func(p downgrade.Proposal) bool { return len(p.Files) == 0 })
+func (g *gathering) stageSetups(ctx context.Context, proposals []hostfiles.Downgrade) error {
+	proposals = slices.DeleteFunc(slices.Clone(proposals), func(p hostfiles.Downgrade) bool { return len(p.Files) == 0 })
 	if len(proposals) == 0 {
 		return nil
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/wait"
-	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
@@ -24,10 +23,10 @@ func (g *gathering) addWorkersForOutage(ctx context.Context) {
 		g.w.Progress.Remark("Workers could not be discovered: %v", err)
 		return
 	}
-	rank := func(n discover.StoredNode) int {
+	rank := func(n cluster.StoredNode) int {
 		return slices.Index([]bool{n.ControlPlane, slices.Contains(wanted, n.Name), true}, true)
 	}
-	slices.SortStableFunc(nodes, func(a, b discover.StoredNode) int { return rank(a) - rank(b) })
+	slices.SortStableFunc(nodes, func(a, b cluster.StoredNode) int { return rank(a) - rank(b) })
 	nodes = nodes[:min(len(nodes), len(g.Facts.Config.Kubernetes.Nodes)+maxOutageWorkers)]
 	found := g.w.connectWorkers(ctx, g.w.workerSearch(g.fleet, g.choices.Case, g.Facts), nodes)
 	if len(found.Skipped) > 0 {

@@ -10,13 +10,14 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/internal/repair/quarantine/survey"
 )
 
 // proposeQuarantine asks the host that has the plan's source what should be suspended after the
 // restore.
 func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Observation, p plan.Plan) quarantine.Proposal {
 	f := s.Facts
-	q := quarantine.Question{Present: quarantine.Present{Case: p.Case, Now: f.At, NoQuarantine: w.NoQuarantine, Running: map[string][]cluster.RunningPod{}}}
+	q := survey.Question{Present: quarantine.Present{Case: p.Case, Now: f.At, NoQuarantine: w.NoQuarantine, Running: map[string][]cluster.RunningPod{}}}
 	for _, n := range f.Config.Kubernetes.Nodes {
 		seen, _ := f.Host(n.Host)
 		if seen.Node.Pods.OK {
@@ -53,7 +54,7 @@ func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Ob
 }
 
 // locateData tells q how to read the data that a plan restores, and returns the host that has it.
-func locateData(q *quarantine.Question, f cluster.Facts, p plan.Plan) (host string) {
+func locateData(q *survey.Question, f cluster.Facts, p plan.Plan) (host string) {
 	host, q.DB = dbOf(f, p.Source)
 	if m, _ := f.Member(p.Source.DB); m.Live.OK {
 		q.Member = m.Name

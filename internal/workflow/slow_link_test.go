@@ -17,7 +17,6 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/host/ssh"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
@@ -106,9 +105,9 @@ func TestIntegrationTenWorkersOverASlowLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer fleet.Close()
-	nodes := []discover.StoredNode{{Name: "cp", Address: "127.0.0.1", Renewed: time.Now()}}
+	nodes := []cluster.StoredNode{{Name: "cp", Address: "127.0.0.1", Renewed: time.Now()}}
 	for i := range 10 {
-		nodes = append(nodes, discover.StoredNode{Name: fmt.Sprint("worker-", i), Address: "127.0.0.1", Renewed: time.Now()})
+		nodes = append(nodes, cluster.StoredNode{Name: fmt.Sprint("worker-", i), Address: "127.0.0.1", Renewed: time.Now()})
 	}
 	facts := cluster.Facts{Hosts: []cluster.HostFacts{{Name: "cp", Reached: cluster.Is(cluster.HostInfo{})}}}
 	found := w.connectWorkers(t.Context(), w.workerSearch(fleet, "", facts), nodes)

@@ -83,7 +83,7 @@ func (w *Workflow) findWorkers(ctx context.Context, fleet *rpc.Fleet, caseName s
 }
 
 // storedNodes reads the nodes in a source.
-func (w *Workflow) storedNodes(ctx context.Context, fleet *rpc.Fleet, f cluster.Facts, source selection.Candidate) ([]discover.StoredNode, error) {
+func (w *Workflow) storedNodes(ctx context.Context, fleet *rpc.Fleet, f cluster.Facts, source selection.Candidate) ([]cluster.StoredNode, error) {
 	ctx, cancel := timelimit.WithTimeout(ctx, 3*w.ObserveTimeout())
 	defer cancel()
 	name, db := dbOf(f, source)
@@ -107,7 +107,7 @@ func (w *Workflow) workerSearch(fleet *rpc.Fleet, caseName string, f cluster.Fac
 }
 
 // connectWorkers gets three times as long as an observation, because it logs in to a few hosts at a time.
-func (w *Workflow) connectWorkers(ctx context.Context, search workers.Search, nodes []discover.StoredNode) workers.Found {
+func (w *Workflow) connectWorkers(ctx context.Context, search workers.Search, nodes []cluster.StoredNode) workers.Found {
 	limit := 3 * w.ObserveTimeout()
 	ctx, cancel := timelimit.WithTimeoutCause(ctx, limit, i18n.Errorf("the search for workers ended after %s; increase --budget", limit))
 	defer cancel()
@@ -120,7 +120,7 @@ func (w *Workflow) connectWorkers(ctx context.Context, search workers.Search, no
 func (w *Workflow) provideWorkers(r *run.Runner) (done func()) {
 	var once sync.Once
 	var found workers.Found
-	r.Workers = func(ctx context.Context, nodes []discover.StoredNode) ([]*rpc.Host, cluster.Config) {
+	r.Workers = func(ctx context.Context, nodes []cluster.StoredNode) ([]*rpc.Host, cluster.Config) {
 		once.Do(func() {
 			search := w.workerSearch(r.Fleet, "", cluster.Facts{})
 			search.Case = r.Case.Name()

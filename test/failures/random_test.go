@@ -12,14 +12,14 @@ import (
 	"testing"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
-	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
-
 	"github.com/salvor-project/salvor/test/sample"
 )
 
@@ -194,7 +194,7 @@ func (l history) image(p plan.Plan) (string, error) {
 			if from, ok := copied[a.DB]; ok {
 				a.DB = from
 			}
-			r, err := datadir.Salvage(l.t.Context(), datadir.Source{DB: a.DB, WALDir: a.WALDir}, filepath.Join(l.t.TempDir(), "image"), nil)
+			r, err := datadir.Salvage(l.t.Context(), cluster.MemberFiles{DB: a.DB, WALDir: a.WALDir}, filepath.Join(l.t.TempDir(), "image"), nil)
 			return r.Image, err
 		}
 	}

@@ -99,7 +99,7 @@ func TestIntegrationSnapshotOverDB(t *testing.T) {
 				t.Errorf("got %+v, want only the relation of the zip that cannot be extracted to be unknown", got)
 			}
 			salvage := func() (datadir.Report, error) {
-				return datadir.Salvage(t.Context(), datadir.Source{DB: m1.DB(), WALDir: m1.WAL()}, filepath.Join(t.TempDir(), "image"), nil)
+				return datadir.Salvage(t.Context(), cluster.MemberFiles{DB: m1.DB(), WALDir: m1.WAL()}, filepath.Join(t.TempDir(), "image"), nil)
 			}
 
 			if d := plant(same, m1); hasFinding(d, rules.WALOfOtherHistory) || d.Scenario != diagnose.Stopped {

@@ -125,7 +125,7 @@ func (s *source) checkWrites(t *testing.T, list []*server, revision int64) {
 // checkSeed builds a member straight from the source's files. etcd must report the hash that the build predicts.
 func (s *source) checkSeed(t *testing.T) {
 	m := newServers(t, s.version, "seed", 1)[0]
-	built := must(datadir.BuildSeed(t.Context(), datadir.Seed{Files: &datadir.Source{DB: s.db(), WALDir: filepath.Join(s.dir, "member", "wal")},
+	built := must(datadir.BuildSeed(t.Context(), datadir.Seed{Files: &cluster.MemberFiles{DB: s.db(), WALDir: filepath.Join(s.dir, "member", "wal")},
 		Build: datadir.Build{Image: s.db(), Dir: m.dir, Name: m.name, InitialCluster: m.initial, Token: m.token, BumpRevision: bump, MarkCompacted: true,
 			Target: datadir.Target(minor(s.version))}}, nil))(t)
 	start(t, m)

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -42,7 +42,7 @@ func newSource(t *testing.T, version string) *source {
 	s.hash = s.hashKV(t, s.content.Revision)
 	s.killDuringHealthChecks(t)
 	s.image = filepath.Join(t.TempDir(), "image.db")
-	s.report = must(datadir.Salvage(t.Context(), datadir.Source{DB: s.db(), WALDir: filepath.Join(s.dir, "member", "wal")}, s.image, nil))(t)
+	s.report = must(datadir.Salvage(t.Context(), cluster.MemberFiles{DB: s.db(), WALDir: filepath.Join(s.dir, "member", "wal")}, s.image, nil))(t)
 	return s
 }
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // checkToken checks that the copy accepts a token signed by production: a fresh one if there is one, or
@@ -22,7 +22,7 @@ func (p *controlPlane) checkToken(ctx context.Context) error {
 	if p.Token != "" {
 		return p.reviewToken(ctx, edit.Object{"token": p.Token, "audiences": []string{Audience}})
 	}
-	secrets, err := p.api.List(ctx, "/api/v1/secrets?fieldSelector=type="+kube.ServiceAccountToken)
+	secrets, err := p.api.List(ctx, "/api/v1/secrets?fieldSelector=type="+typed.ServiceAccountToken)
 	for _, s := range secrets { // some may have been revoked
 		if token, _ := base64.StdEncoding.DecodeString(edit.Text(s, "data", "token")); len(token) > 0 {
 			if err = p.reviewToken(ctx, edit.Object{"token": string(token)}); err == nil {

@@ -229,7 +229,7 @@ func (l *Log) replayOnto(ctx context.Context, base backup.Candidate, g goal, dir
 	if log.Decrypter, err = l.vault.LogDecrypter(); err != nil {
 		return Image{}, err
 	}
-	r, err := log.Onto(ctx, base.Entry().Manifest, fetched.Path, func(ctx context.Context, source datadir.Source) (datadir.Report, error) {
+	r, err := log.Onto(ctx, base.Entry().Manifest, fetched.Path, func(ctx context.Context, source cluster.MemberFiles) (datadir.Report, error) {
 		return datadir.Salvage(ctx, source, filepath.Join(work, "image.db"), nil)
 	})
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/humantime"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
 // Newest is the name of a vault's newest recovery point.
@@ -69,7 +68,7 @@ func ParseDeletion(text string) (string, error) {
 	}
 	for _, plural := range []string{resource, resource + "s", resource + "es"} {
 		for _, g := range []string{group, "networking.k8s.io", "apiextensions.k8s.io"} { // these two groups may be omitted
-			if r, ok := api.ByPath(kube.ResourcePath(g, plural)); ok && (r.Kind != "" || g == group) { // only built-in resources have a Kind
+			if r, ok := kube.ResourceAt(kube.ResourcePath(g, plural)); ok && (r.Kind != "" || g == group) { // only built-in resources have a Kind
 				if r.Kind != "" && r.Namespaced != (len(parts) == 4) {
 					return "", i18n.Errorf("invalid deletion %q: expected delete/%s/%s", text, r.Name, map[bool]string{true: "NAMESPACE/NAME", false: "NAME"}[r.Namespaced])
 				}
@@ -82,7 +81,7 @@ func ParseDeletion(text string) (string, error) {
 
 // ResourceName returns the name that kubectl and ParseDeletion use for the resource stored at path.
 func ResourceName(path string) string {
-	switch r, ok := api.ByPath(path); {
+	switch r, ok := kube.ResourceAt(path); {
 	case !ok:
 		return path
 	case r.Kind == "": // a custom resource

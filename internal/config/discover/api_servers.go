@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/host/etcdflags"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // apiLeadsTimeout limits each attempt to read the API servers during a discovery. A rebuild reads them again.
@@ -26,7 +27,7 @@ func ReadAPIServers(ctx context.Context, cfg cluster.Config, source NodeSource) 
 		if address, ok := strings.CutPrefix(string(key), leases); ok {
 			addresses = append(addresses, address)
 		} else if string(key) == endpoints {
-			listed, _ := kube.EndpointAddresses(value) // the object may be encrypted
+			listed, _ := typed.EndpointAddresses(value) // the object may be encrypted
 			addresses = append(addresses, listed...)
 		}
 		return nil

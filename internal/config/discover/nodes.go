@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/kube/inventory/ingest"
 )
 
 // NodeSource is where to read Node objects.
@@ -25,19 +26,8 @@ type NodeSource struct {
 	Live bool
 }
 
-// StoredNode is a Node object in the cluster's data.
-type StoredNode struct {
-	Name string `json:"name"`
-	// Address is the node's internal IP address.
-	Address string `json:"address"`
-	// Renewed is when its kubelet last renewed its lease.
-	Renewed time.Time `json:"renewed"`
-	// ControlPlane is set if the node has the label of that role.
-	ControlPlane bool `json:"controlPlane,omitempty"`
-}
-
 // ReadNodes returns the nodes in a source on this host, sorted by name.
-func ReadNodes(ctx context.Context, cfg cluster.Config, source NodeSource) (nodes []StoredNode, err error) {
+func ReadNodes(ctx context.Context, cfg cluster.Config, source NodeSource) (nodes []cluster.StoredNode, err error) {
 	in, err := source.inventory(ctx, cfg)
 	if err != nil {
 		return nil, err
@@ -54,9 +44,9 @@ func ReadNodes(ctx context.Context, cfg cluster.Config, source NodeSource) (node
 	for _, n := range in.Nodes {
 		_, controlPlane := n.Labels["node-role.kubernetes.io/control-plane"]
 		_, master := n.Labels["node-role.kubernetes.io/master"] // its name before Kubernetes 1.20
-		nodes = append(nodes, StoredNode{Name: n.Name, Address: n.Address, Renewed: renewed[n.Name], ControlPlane: controlPlane || master})
+		nodes = append(nodes, cluster.StoredNode{Name: n.Name, Address: n.Address, Renewed: renewed[n.Name], ControlPlane: controlPlane || master})
 	}
-	slices.SortFunc(nodes, func(a, b StoredNode) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(nodes, func(a, b cluster.StoredNode) int { return strings.Compare(a.Name, b.Name) })
 	return nodes, nil
 }
 
@@ -73,7 +63,7 @@ func (s NodeSource) inventory(ctx context.Context, cfg cluster.Config) (*invento
 	in := inventory.New()
 	return in, s.each(ctx, cfg, []string{nodeKeys, leaseKeys}, func(key, value []byte) error {
 		if bytes.HasPrefix(key, []byte(nodeKeys)) || bytes.HasPrefix(key, []byte(leaseKeys)) {
-			in.Add(string(key), value)
+			ingest.Add(in, string(key), value)
 		}
 		return nil
 	})
@@ -106,7 +96,7 @@ func (s NodeSource) each(ctx context.Context, cfg cluster.Config, prefixes []str
 }
 
 // IsConfiguredAs reports whether a control plane node of cfg has the stored node's name and address.
-func (s StoredNode) IsConfiguredAs(cfg cluster.Config, n cluster.Node) bool {
+func IsConfiguredAs(s cluster.StoredNode, cfg cluster.Config, n cluster.Node) bool {
 	return s.Name == n.NodeName() && s.Address != "" && slices.Contains(AddressesOf(cfg, n.Host), s.Address)
 }
 

@@ -18,7 +18,7 @@ func isSoleControlPlane(ctx context.Context, cfg cluster.Config, running bool) b
 	if len(cfg.Members) != 1 || len(cfg.Kubernetes.Nodes) != 1 {
 		return false
 	}
-	read := func(live bool) ([]StoredNode, error) {
+	read := func(live bool) ([]cluster.StoredNode, error) {
 		ctx, cancel := context.WithTimeout(ctx, soleTimeout)
 		defer cancel()
 		return ReadNodes(ctx, cfg, NodeSource{DB: cfg.Members[0].DB(), Member: cfg.Members[0].Name, Live: live})
@@ -27,6 +27,6 @@ func isSoleControlPlane(ctx context.Context, cfg cluster.Config, running bool) b
 	if err != nil && running { // its certificates may have expired
 		nodes, err = read(false)
 	}
-	nodes = slices.DeleteFunc(nodes, func(n StoredNode) bool { return !n.ControlPlane })
+	nodes = slices.DeleteFunc(nodes, func(n cluster.StoredNode) bool { return !n.ControlPlane })
 	return err == nil && len(nodes) == 1 && nodes[0].Name == cfg.Kubernetes.Nodes[0].NodeName()
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/upgrade"
-	"github.com/salvor-project/salvor/internal/repair/downgrade"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 )
 
 // CheckDowngrade refuses a downgrade of a cluster whatever the backup.
@@ -54,7 +54,7 @@ func (in *inputs) checkKubelets() error {
 	}
 	for _, n := range in.diag.Chain {
 		l, broken := n.Broken()
-		editsKubelet := slices.ContainsFunc(in.choices.Setups, func(p downgrade.Proposal) bool {
+		editsKubelet := slices.ContainsFunc(in.choices.Setups, func(p hostfiles.Downgrade) bool {
 			return p.Host == n.Host && slices.Contains(p.Restart, upgrade.Kubelet)
 		})
 		if broken && l.Name == cluster.LinkKubelet && !l.InAPI && !editsKubelet && len(in.facts.Config.Manifests(n.Host)) > 0 {
@@ -100,7 +100,7 @@ func (in *inputs) withEarlierStarts() cluster.Facts {
 	f := in.facts
 	f.Hosts = slices.Clone(f.Hosts)
 	for i, h := range f.Hosts {
-		if !slices.ContainsFunc(in.choices.Setups, func(p downgrade.Proposal) bool { return p.Host == h.Name && slices.Contains(p.Restart, upgrade.Etcd) }) {
+		if !slices.ContainsFunc(in.choices.Setups, func(p hostfiles.Downgrade) bool { return p.Host == h.Name && slices.Contains(p.Restart, upgrade.Etcd) }) {
 			continue
 		}
 		f.Hosts[i].Members = slices.Clone(h.Members)

@@ -11,23 +11,23 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/repair/downgrade"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 )
 
 // setups returns the proposals of the hosts that the plan can change. The hosts that do not work come first.
-func (in *inputs) setups() []downgrade.Proposal {
-	all := slices.DeleteFunc(slices.Clone(in.choices.Setups), func(p downgrade.Proposal) bool { return len(p.Edits) == 0 || !in.reached(p.Host) })
-	rank := func(p downgrade.Proposal) int {
+func (in *inputs) setups() []hostfiles.Downgrade {
+	all := slices.DeleteFunc(slices.Clone(in.choices.Setups), func(p hostfiles.Downgrade) bool { return len(p.Edits) == 0 || !in.reached(p.Host) })
+	rank := func(p hostfiles.Downgrade) int {
 		if slices.ContainsFunc(in.diag.Chain, func(n chain.Node) bool { return n.Host == p.Host && !n.ControlPlane().Works() }) {
 			return 0
 		}
 		return 1
 	}
-	slices.SortStableFunc(all, func(a, b downgrade.Proposal) int { return rank(a) - rank(b) })
+	slices.SortStableFunc(all, func(a, b hostfiles.Downgrade) int { return rank(a) - rank(b) })
 	return all
 }
 
-func (in *inputs) downgradeFiles(p downgrade.Proposal, stopped bool) action.DowngradeFiles {
+func (in *inputs) downgradeFiles(p hostfiles.Downgrade, stopped bool) action.DowngradeFiles {
 	h, _ := in.facts.Config.Host(p.Host)
 	return action.DowngradeFiles{Edits: p.Edits, From: FetchedDir(h, in.choices.Case), Aside: replacedDir(h, in.choices.Case), Stopped: stopped,
 		OnWorker: len(in.facts.Config.Manifests(p.Host)) == 0}
@@ -41,7 +41,7 @@ func (r *repairer) provideImages() {
 			if image.Present || len(image.For) == 0 {
 				continue
 			}
-			i := slices.IndexFunc(r.choices.Setups, func(other downgrade.Proposal) bool {
+			i := slices.IndexFunc(r.choices.Setups, func(other hostfiles.Downgrade) bool {
 				exports := slices.ContainsFunc(other.Images, func(x cluster.Image) bool { return x.Name == image.Name && x.Exportable })
 				return exports && diagnose.CanCopyImages(r.facts, other.Host, p.Host)
 			})

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/repair/downgrade"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 )
 
 const (
@@ -26,7 +26,7 @@ func upgraded(version string) (*stories.World, plan.Choices) {
 	c.Downgrade, c.Rewind = &plan.Downgrade{Backup: "b", Version: "1.31.4", Etcd: "3.5.21"}, true
 	for _, n := range []string{"m1", "m2"} {
 		w.Upgraded(n, version, "kube-apiserver")
-		c.Setups = append(c.Setups, downgrade.Proposal{Host: "h" + n, Restart: []string{"kube-apiserver"},
+		c.Setups = append(c.Setups, hostfiles.Downgrade{Host: "h" + n, Restart: []string{"kube-apiserver"},
 			Edits: []cluster.FileEdit{{Change: cluster.SetupChange{Name: apiManifest}}}, Images: []cluster.Image{{Name: "old", For: []string{apiManifest}, Present: true}}})
 	}
 	if c.Downgrade.NeedsData(w.Facts) {
@@ -187,7 +187,7 @@ func TestWorkerCannotStopADowngrade(t *testing.T) {
 	w.Facts.Config.Kubernetes.Nodes = append(w.Facts.Config.Kubernetes.Nodes, cluster.Node{Host: "worker"})
 	w.Facts.Config.Hosts = append(w.Facts.Config.Hosts, cluster.Host{Name: "worker", Via: cluster.ViaSSH, Address: "w"})
 	w.Facts.Hosts = append(w.Facts.Hosts, cluster.HostFacts{Name: "worker", Reached: w.Facts.Hosts[0].Reached})
-	c.Setups = append(c.Setups, downgrade.Proposal{Host: "worker", Edits: []cluster.FileEdit{{}}})
+	c.Setups = append(c.Setups, hostfiles.Downgrade{Host: "worker", Edits: []cluster.FileEdit{{}}})
 	p := mustBuild(t, w, c)
 	if step, _ := p.Step("downgrade-files@worker"); !step.Optional || step.Action.Traits().Optional != action.AlwaysOptional {
 		t.Errorf("got %+v, want an optional step", step)

@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/repair/downgrade"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
@@ -121,7 +121,7 @@ type Choices struct {
 	Rewind bool
 	// Downgrade requests the version of a backup, and Setups has what that changes on each host.
 	Downgrade *Downgrade
-	Setups    []downgrade.Proposal
+	Setups    []hostfiles.Downgrade
 	// Takeover is set if this is a standby and Source is the primary's data.
 	Takeover *Takeover
 	// Bump is added to the source's revision when a cluster is rebuilt. 0 means DefaultBump.

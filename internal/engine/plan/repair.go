@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // TaskRepair repairs the setup of a control plane whose data is intact. Unlike other tasks, it has a diagnosis.
@@ -27,7 +27,7 @@ type repairer struct {
 	apiIsDown bool
 	bypassed  []string
 	// recreated and reverts are what the undo of changes to objects does.
-	recreated []recreate.Ref
+	recreated []worklist.Ref
 	reverts   []cluster.SetupChange
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/kube/edit"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // ObjectUndo is the undo of the changes that a diagnosis blames. The objects' contents are already on Host.
@@ -46,7 +46,7 @@ func (r *repairer) undoChanges() {
 		r.then(s.Host, s.Host, s.Action)
 	}
 	for _, item := range u.Objects {
-		if item.Change == recreate.Created {
+		if item.Change == worklist.Created {
 			r.recreated = append(r.recreated, item.Ref)
 		}
 	}
@@ -75,7 +75,7 @@ func (r *repairer) warnOfOtherDeletions() {
 
 // comesBack reports whether the undo recreates an object.
 func (r *repairer) comesBack(ref edit.Ref) bool {
-	return slices.ContainsFunc(r.recreated, func(x recreate.Ref) bool {
+	return slices.ContainsFunc(r.recreated, func(x worklist.Ref) bool {
 		return x.Group == ref.Group && x.Resource == ref.Resource && x.Namespace == ref.Namespace && x.Name == ref.Name
 	})
 }

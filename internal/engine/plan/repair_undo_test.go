@@ -9,17 +9,17 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
-func undoOf(items ...recreate.Item) plan.Choices {
+func undoOf(items ...worklist.Item) plan.Choices {
 	return plan.Choices{Case: "case", Token: "token", Repair: true, Undo: plan.ObjectUndo{Host: "hm2", ObjectRestore: plan.ObjectRestore{Objects: items}}}
 }
 
 func TestUndoAsARepairEndsWithTheCanary(t *testing.T) {
 	w := stories.HealthyControlPlane().WithPrograms().WithWorkloads().DNSCrashes()
 	w.Facts.Suspects = cluster.Is(cluster.Suspects{Link: cluster.LinkDNS, Undo: i18n.Verbatim("undo it")})
-	c := undoOf(recreate.Item{Ref: recreate.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "kube-system", Name: "coredns"}, Change: recreate.Edited})
+	c := undoOf(worklist.Item{Ref: worklist.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "kube-system", Name: "coredns"}, Change: worklist.Edited})
 	c.Undo.Reverts, c.Undo.Overwrites = []cluster.SetupChange{{Name: "ConfigMap kube-system/coredns"}}, []string{"ConfigMap kube-system/coredns"}
 	p := mustBuild(t, w, c)
 	const want = "make-objects@hm2 start-canary@hm1 walk-canary@hm1 walk-canary@hm2 walk-canary@hm3 end-canary@hm1"
@@ -32,18 +32,18 @@ func TestUndoAsARepairEndsWithTheCanary(t *testing.T) {
 }
 
 func TestBindingsThatTheUndoLacksComeFromTheirInstallers(t *testing.T) {
-	binding := func(name string) recreate.Item {
-		return recreate.Item{Ref: recreate.Ref{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "clusterrolebindings", Kind: "ClusterRoleBinding", Name: name}, Change: recreate.Created}
+	binding := func(name string) worklist.Item {
+		return worklist.Item{Ref: worklist.Ref{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "clusterrolebindings", Kind: "ClusterRoleBinding", Name: name}, Change: worklist.Created}
 	}
 	role := binding("system:coredns")
 	role.Resource, role.Kind = "clusterroles", "ClusterRole"
 	for _, c := range []struct {
-		undone         []recreate.Item
+		undone         []worklist.Item
 		steps, warning string
 	}{
-		{[]recreate.Item{binding("system:kube-scheduler"), binding("system:coredns"), binding("ingress")}, "make-objects@hm2", "ClusterRoleBinding ingress"},
-		{[]recreate.Item{binding("system:kube-scheduler")}, "make-objects@hm2 edit-objects@hm1", "come back (1)"},
-		{[]recreate.Item{binding("system:kube-scheduler"), role}, "make-objects@hm2 edit-objects@hm1", "come back (2)"},
+		{[]worklist.Item{binding("system:kube-scheduler"), binding("system:coredns"), binding("ingress")}, "make-objects@hm2", "ClusterRoleBinding ingress"},
+		{[]worklist.Item{binding("system:kube-scheduler")}, "make-objects@hm2 edit-objects@hm1", "come back (1)"},
+		{[]worklist.Item{binding("system:kube-scheduler"), role}, "make-objects@hm2 edit-objects@hm1", "come back (2)"},
 		{nil, "edit-objects@hm1 restart-unit@kubelet.hm1 await-api@defaults.hm1", "stay deleted"},
 	} {
 		w := stories.HealthyControlPlane().WithPrograms().EachObjects(func(o *cluster.APIObjects) {

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // fullRollback returns the rollback of a plan whose steps have all taken effect.
@@ -78,23 +79,23 @@ func TestUndeleteRollbackWarnsOfOperators(t *testing.T) {
 	if _, err := plan.Undelete(cfg, "hm1", plan.ObjectRestore{}, "c"); !errors.Is(err, plan.ErrNothingToDo) {
 		t.Errorf("without objects: %v", err)
 	}
-	database := recreate.Ref{Group: "example.com", Kind: "Database", Resource: "databases"}
+	database := worklist.Ref{Group: "example.com", Kind: "Database", Resource: "databases"}
 	for _, c := range []struct {
-		object recreate.Item
+		object worklist.Item
 		named  bool
 	}{
-		{recreate.Item{Ref: database, Change: recreate.Created}, true},
-		{recreate.Item{Ref: database, Change: recreate.Replaced}, false},
-		{recreate.Item{Ref: recreate.Ref{Kind: "Secret", Resource: "secrets"}, Change: recreate.Created}, false},
+		{worklist.Item{Ref: database, Change: worklist.Created}, true},
+		{worklist.Item{Ref: database, Change: worklist.Replaced}, false},
+		{worklist.Item{Ref: worklist.Ref{Kind: "Secret", Resource: "secrets"}, Change: worklist.Created}, false},
 	} {
-		p, err := plan.Undelete(cfg, "hm1", plan.ObjectRestore{Objects: []recreate.Item{c.object}}, "c")
+		p, err := plan.Undelete(cfg, "hm1", plan.ObjectRestore{Objects: []worklist.Item{c.object}}, "c")
 		if err != nil {
 			t.Fatal(err)
 		}
 		if said := fullRollback(t, p).Warnings; len(said) > 0 != c.named || c.named && !strings.Contains(said[0].String(), "Database.example.com") {
 			t.Errorf("%+v: got warnings %v, want the kind named: %t", c.object, said, c.named)
 		}
-		list, _ := recreate.NewList([]recreate.Item{c.object}, func([]byte) error { return nil })
+		list, _ := recreate.NewList([]worklist.Item{c.object}, func([]byte) error { return nil })
 		if p, err = plan.Undelete(cfg, "hm1", plan.ObjectRestore{List: list}, "c"); err != nil || len(fullRollback(t, p).Warnings) > 0 != c.named {
 			t.Errorf("%+v in a list: got %v, want a warning: %t", c.object, err, c.named)
 		}

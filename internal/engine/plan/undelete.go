@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // TaskUndelete recreates deleted Kubernetes objects.
@@ -23,14 +23,14 @@ func FieldManager(caseName string) string { return "salvor-" + caseName }
 
 // ObjectRestore is what an undelete does.
 type ObjectRestore struct {
-	Mode recreate.Mode
+	Mode worklist.Mode
 	// Objects are written in order. List takes their place if they are too many for a plan.
-	Objects []recreate.Item
-	List    recreate.List
+	Objects []worklist.Item
+	List    worklist.List
 	// Rebindings follow the objects, so that the restarted pods find their Secrets.
-	Rebindings []recreate.Rebinding
+	Rebindings []worklist.Rebinding
 	// Workloads must become ready within Wait.
-	Workloads []recreate.Ref
+	Workloads []worklist.Ref
 	Wait      cluster.Duration
 	// Omitted lists the requested objects that cannot be restored.
 	Omitted []string
@@ -67,7 +67,7 @@ func Undo(cfg cluster.Config, host string, r ObjectRestore, destroyed []string, 
 
 func (r ObjectRestore) steps(cfg cluster.Config, host, caseName string) []Step {
 	h, _ := cfg.Host(host)
-	work := recreate.ListedWork{List: r.List, From: FetchedDir(h, caseName), Aside: replacedDir(h, caseName), Manager: FieldManager(caseName),
+	work := worklist.ListedWork{List: r.List, From: FetchedDir(h, caseName), Aside: replacedDir(h, caseName), Manager: FieldManager(caseName),
 		KeepPaused: r.keepsPaused()}
 	var s sequence
 	if r.List.Count > 0 {
@@ -100,7 +100,7 @@ func (r ObjectRestore) warnings() []i18n.Text {
 		all = append(all, i18n.New(copiesCluster,
 			"This is a copy, with the source's Secrets: its pods can reach the same external services."))
 	}
-	if r.Mode == recreate.Replacement {
+	if r.Mode == worklist.Replacement {
 		all = append(all, i18n.New(replacesCluster,
 			"Salvor has not checked that the source is gone. If its nodes still run, both clusters use the same volumes and cloud resources."))
 	}
@@ -136,7 +136,7 @@ func operatorWarnings(steps []Step) []i18n.Text {
 	for _, s := range steps {
 		switch a := s.Action.(type) {
 		case action.TakeObjectsBack:
-			kinds = append(kinds, recreate.CustomKinds(a.Objects)...)
+			kinds = append(kinds, worklist.CustomKinds(a.Objects)...)
 		case action.RemoveListedObjects:
 			kinds = append(kinds, a.List.CustomKinds...)
 		}

@@ -8,13 +8,13 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 func TestUndeleteListsOmittedObjects(t *testing.T) {
 	twenty := strings.Repeat("x, ", 19) + "x"
 	for n, want := range map[int]string{0: "", 1: "1: x", 20: "20: " + twenty, 21: "21: " + twenty + ", …"} {
-		p, err := plan.Undelete(stories.Serving().Facts.Config, "hm1", plan.ObjectRestore{Objects: []recreate.Item{{}}, Omitted: strings.Fields(strings.Repeat("x ", n))}, "case-1")
+		p, err := plan.Undelete(stories.Serving().Facts.Config, "hm1", plan.ObjectRestore{Objects: []worklist.Item{{}}, Omitted: strings.Fields(strings.Repeat("x ", n))}, "case-1")
 		warning, found := p.Omitted()
 		if got := strings.Join(warning.Args, ": "); err != nil || found != (n > 0) || got != want {
 			t.Errorf("%d omitted: got %q, %t, %v; want %q", n, got, found, err, want)
@@ -24,7 +24,7 @@ func TestUndeleteListsOmittedObjects(t *testing.T) {
 
 func TestPauseOutlastsOnlyAPartialUndelete(t *testing.T) {
 	for _, c := range []struct{ paused, omitted int }{{0, 0}, {0, 1}, {1, 0}, {1, 1}} {
-		r := plan.ObjectRestore{Objects: []recreate.Item{{}}, Paused: c.paused, Omitted: make([]string, c.omitted)}
+		r := plan.ObjectRestore{Objects: []worklist.Item{{}}, Paused: c.paused, Omitted: make([]string, c.omitted)}
 		p, err := plan.Undelete(stories.Serving().Facts.Config, "hm1", r, "case-1")
 		if err != nil {
 			t.Fatal(err)

@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // completed returns a case in which all steps of p ran and passed verification.
@@ -126,7 +126,7 @@ func wordingCases() map[string]wordingCase {
 	rollback.Plan.Undoes, rollback.Verdict = "earlier", nil
 	shutdown := taskCase(plan.TaskPowerOff, action.StopMember{Member: "cp-1"})
 	shutdown.Journal, shutdown.Verdict = shutdown.Journal[:3], nil
-	undelete := action.MakeObjects{Work: recreate.Work{Objects: []recreate.Item{{Ref: recreate.Ref{Name: "settings"}}}}}
+	undelete := action.MakeObjects{Work: worklist.Work{Objects: []worklist.Item{{Ref: worklist.Ref{Name: "settings"}}}}}
 	replaced, unreachable := allLost(), certsExpired()
 	replaced.Diagnosis.Findings = append(replaced.Diagnosis.Findings, rules.Finding{Code: rules.ClusterReplaced})
 	unreachable.Diagnosis.Scenario, unreachable.Diagnosis.Level.Availability = diagnose.Unreachable, diagnose.T3

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 func editOf(kind string, files ...string) (a action.EditFiles) {
@@ -20,7 +21,7 @@ func editOf(kind string, files ...string) (a action.EditFiles) {
 }
 
 func TestPhaseTitlesSayWhatHappens(t *testing.T) {
-	objects := recreate.Work{Aside: "/aside", Objects: []recreate.Item{{Change: recreate.Replaced}, {Change: recreate.Merged}, {Change: recreate.Created}}}
+	objects := worklist.Work{Aside: "/aside", Objects: []worklist.Item{{Change: worklist.Replaced}, {Change: worklist.Merged}, {Change: worklist.Created}}}
 	list, err := recreate.NewList(objects.Objects[:2], func([]byte) error { return nil })
 	if err != nil {
 		t.Fatal(err)
@@ -30,7 +31,7 @@ func TestPhaseTitlesSayWhatHappens(t *testing.T) {
 		"Change pki/ca.crt, etcd/ca.crt, and keep a copy":                                         editOf(cluster.SetupChanged, "/pki/ca.crt", "/pki/etcd/ca.crt"),
 		"Change a, b, c, d and 2 more, and keep a copy":                                           editOf(cluster.SetupChanged, "a", "b", "c", "d", "e", "f"),
 		"Recreate deleted objects (1) and overwrite existing ones (2), which are saved in /aside": action.MakeObjects{Work: objects},
-		"Overwrite existing objects (2), which are saved in /aside":                               action.MakeListedObjects{ListedWork: recreate.ListedWork{List: list, Aside: "/aside"}},
+		"Overwrite existing objects (2), which are saved in /aside":                               action.MakeListedObjects{ListedWork: worklist.ListedWork{List: list, Aside: "/aside"}},
 		action.RestartKubelet{}.Text().String():                                                   action.RestartKubelet{Bypass: action.Bypass{Server: "https://10.0.0.1:6443"}},
 	} {
 		if got := Phases(plan.Plan{Task: plan.TaskRepair, Steps: plan.OneAfterAnother("cp-1", a)}, Options{})[0].Title; got != want {

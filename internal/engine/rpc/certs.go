@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
@@ -61,7 +62,7 @@ func (f *Fleet) Certificates(ctx context.Context, timeout time.Duration) []certs
 }
 
 func serveValidity(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
-	return certs.StoredValidity(ctx, q.Config, q.Host), nil
+	return local.CertificateValidity(ctx, q.Config, q.Host), nil
 }
 
 // Validity fills in kubeadm's certificate validity period from the cluster's data, if no host has it

@@ -11,18 +11,19 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/internal/repair/quarantine/survey"
 	"github.com/salvor-project/salvor/internal/vault/collect"
 )
 
 // Quarantine asks the host to propose a quarantine for data that is stored there.
-func (h *Host) Quarantine(ctx context.Context, cfg cluster.Config, q quarantine.Question) (quarantine.Proposal, error) {
+func (h *Host) Quarantine(ctx context.Context, cfg cluster.Config, q survey.Question) (quarantine.Proposal, error) {
 	return callWith[quarantine.Proposal](ctx, h, cfg, methodQuarantine, q)
 }
 
-func serveQuarantine(ctx context.Context, p subjectRequest[quarantine.Question], _ func(transport.Progress)) (any, error) {
+func serveQuarantine(ctx context.Context, p subjectRequest[survey.Question], _ func(transport.Progress)) (any, error) {
 	q := p.Subject
 	n, _ := p.Config.Node(p.Host)
-	proposal, err := quarantine.Survey(ctx, q, n.API != "")
+	proposal, err := survey.Run(ctx, q, n.API != "")
 	if err == nil || q.Member == "" && q.Salvage == nil {
 		return proposal, err
 	}
@@ -42,11 +43,11 @@ func serveQuarantine(ctx context.Context, p subjectRequest[quarantine.Question],
 	if err := writeSurveyed(ctx, p.Config, q); err != nil {
 		return nil, err
 	}
-	return quarantine.Survey(ctx, q, n.API != "")
+	return survey.Run(ctx, q, n.API != "")
 }
 
 // writeSurveyed writes the snapshot q.DB, for data that cannot be read where it is.
-func writeSurveyed(ctx context.Context, cfg cluster.Config, q quarantine.Question) error {
+func writeSurveyed(ctx context.Context, cfg cluster.Config, q survey.Question) error {
 	switch {
 	case q.Scattered:
 		_, err := datadir.RecoverPages(ctx, *q.Salvage, q.DB, nil)

@@ -34,8 +34,8 @@ func serveKubelet(context.Context, struct{}, func(transport.Progress)) (any, err
 }
 
 // StoredNodes reads the Node objects in a source on the host.
-func (h *Host) StoredNodes(ctx context.Context, cfg cluster.Config, source discover.NodeSource) ([]discover.StoredNode, error) {
-	return callWith[[]discover.StoredNode](ctx, h, cfg, methodStoredNodes, source)
+func (h *Host) StoredNodes(ctx context.Context, cfg cluster.Config, source discover.NodeSource) ([]cluster.StoredNode, error) {
+	return callWith[[]cluster.StoredNode](ctx, h, cfg, methodStoredNodes, source)
 }
 
 func serveStoredNodes(ctx context.Context, p subjectRequest[discover.NodeSource], _ func(transport.Progress)) (any, error) {

@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 const methodTry = "objects.try"
@@ -32,7 +33,7 @@ func serveTry(ctx context.Context, p tryParams, _ func(transport.Progress)) (any
 }
 
 // Object is Get for an object that will be written again. It keeps large integers exact.
-func (h *Host) Object(ctx context.Context, cfg cluster.Config, r recreate.Ref) (map[string]any, error) {
+func (h *Host) Object(ctx context.Context, cfg cluster.Config, r worklist.Ref) (map[string]any, error) {
 	text, err := callWith[json.RawMessage](ctx, h, cfg, methodGet, r.Path())
 	if err != nil || len(text) == 0 {
 		return nil, err

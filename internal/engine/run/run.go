@@ -10,7 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -32,7 +31,7 @@ type Runner struct {
 	Recheck func(context.Context) error
 	// Workers connects to the unlisted workers among some nodes, and locks them. It returns a configuration
 	// that includes them. Only a plan with action.RestartWorkers needs it.
-	Workers func(context.Context, []discover.StoredNode) ([]*rpc.Host, cluster.Config)
+	Workers func(context.Context, []cluster.StoredNode) ([]*rpc.Host, cluster.Config)
 	// OnUpdate, if not nil, receives progress updates. It is called from several goroutines.
 	OnUpdate func(Update)
 	// OnPoint, if not nil, is called at every Point of a step. Tests use it to kill the process there.

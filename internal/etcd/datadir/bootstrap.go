@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
@@ -21,7 +22,7 @@ func (e *brokenDBError) Unwrap() error { return e.error }
 // replayFromBootstrap builds the image from the WAL alone, as an etcd without a db would. The WAL
 // must start at the cluster's bootstrap and reach at least as far as the broken db did. Otherwise
 // the result is dbErr.
-func replayFromBootstrap(ctx context.Context, src Source, dbErr *brokenDBError, draft string, progress func(done, total int64)) (Report, error) {
+func replayFromBootstrap(ctx context.Context, src cluster.MemberFiles, dbErr *brokenDBError, draft string, progress func(done, total int64)) (Report, error) {
 	if src.WALDir == "" {
 		return Report{}, dbErr
 	}
@@ -40,7 +41,7 @@ func replayFromBootstrap(ctx context.Context, src Source, dbErr *brokenDBError, 
 	if err := writeEmptyDB(ctx, empty); err != nil {
 		return Report{}, err
 	}
-	r, err := buildImage(ctx, Source{DB: empty, WALDir: src.WALDir}, draft, progress)
+	r, err := buildImage(ctx, cluster.MemberFiles{DB: empty, WALDir: src.WALDir}, draft, progress)
 	r.LogAlone, r.LogAloneText = dbErr.Error(), i18n.ErrorText(dbErr)
 	return r, err
 }

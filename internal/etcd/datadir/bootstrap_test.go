@@ -16,9 +16,9 @@ import (
 )
 
 // writeSource writes a db and a one-segment WAL. A nil argument omits that file.
-func writeSource(t *testing.T, db, log []byte) Source {
+func writeSource(t *testing.T, db, log []byte) cluster.MemberFiles {
 	t.Helper()
-	s := Source{DB: filepath.Join(t.TempDir(), "member", "snap", "db"), WALDir: filepath.Join(t.TempDir(), "member", "wal")}
+	s := cluster.MemberFiles{DB: filepath.Join(t.TempDir(), "member", "snap", "db"), WALDir: filepath.Join(t.TempDir(), "member", "wal")}
 	for path, b := range map[string][]byte{s.DB: db, filepath.Join(s.WALDir, "0000000000000000-0000000000000000.wal"): log} {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
@@ -57,7 +57,7 @@ func TestSalvageFromWALAlone(t *testing.T) {
 			if got.Content != want.Content || got.Revision != want.Revision || got.LastIndex != want.LastIndex || got.LastTerm != want.LastTerm {
 				t.Errorf("%s: %+v, want %+v", name, got, want)
 			}
-			if _, err := Salvage(t.Context(), Source{DB: s.DB}, filepath.Join(t.TempDir(), "x"), nil); err == nil {
+			if _, err := Salvage(t.Context(), cluster.MemberFiles{DB: s.DB}, filepath.Join(t.TempDir(), "x"), nil); err == nil {
 				t.Errorf("%s: Salvage without the WAL succeeded, want an error", name)
 			}
 		}
@@ -73,7 +73,7 @@ func TestRestoredWALIsNotSalvagedAlone(t *testing.T) {
 		InitialCluster: "m=http://127.0.0.1:1", Token: "t"}, nil); err != nil {
 		t.Fatal(err)
 	}
-	restored := Source{DB: filepath.Join(dir, "member", "snap", "db"), WALDir: filepath.Join(dir, "member", "wal")}
+	restored := cluster.MemberFiles{DB: filepath.Join(dir, "member", "snap", "db"), WALDir: filepath.Join(dir, "member", "wal")}
 	appendTerm(t, restored.WALDir, 2)
 	if _, err := Salvage(t.Context(), restored, filepath.Join(t.TempDir(), "x"), nil); err != nil {
 		t.Fatal(err)

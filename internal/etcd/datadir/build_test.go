@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/pkg/v3/featuregate"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -108,7 +108,7 @@ func TestThreeMembers(t *testing.T) {
 	}
 
 	image := filepath.Join(root, "image.db")
-	r := must(datadir.Salvage(ctx, datadir.Source{DB: dbOf(copies["m1"]), WALDir: walOf(copies["m3"])}, image, nil))(t)
+	r := must(datadir.Salvage(ctx, cluster.MemberFiles{DB: dbOf(copies["m1"]), WALDir: walOf(copies["m3"])}, image, nil))(t)
 	if r.Content != live || r.Applied == 0 {
 		t.Fatalf("content %+v of %d entries, want %+v", r.Content, r.Applied, live)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -22,7 +23,7 @@ func TestEditsSeeLatestValues(t *testing.T) {
 	must(m.client.Delete(ctx, "deleted"))(t)
 	m.stop()
 	b := datadir.Build{Image: filepath.Join(root, "image.db"), Dir: filepath.Join(root, "new"), Name: "n", InitialCluster: "n=" + m.peer, Token: "t"}
-	must(datadir.Salvage(ctx, datadir.Source{DB: m.dir + "/member/snap/db", WALDir: m.dir + "/member/wal"}, b.Image, nil))(t)
+	must(datadir.Salvage(ctx, cluster.MemberFiles{DB: m.dir + "/member/snap/db", WALDir: m.dir + "/member/wal"}, b.Image, nil))(t)
 	for _, key := range []string{"absent", "changed", "deleted"} {
 		b.Edits = append(b.Edits, datadir.Edit{Key: key, Value: func(old []byte) ([]byte, error) { return fmt.Appendf(nil, "%s+", old), nil }})
 	}

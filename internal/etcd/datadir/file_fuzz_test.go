@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 // FuzzDB reads the input as a snapshot file with every reader. None may panic, and they must agree
@@ -70,9 +72,9 @@ func FuzzDataDir(f *testing.F) {
 			t.Fatalf("%v %s", err, d.DB.Why)
 		}
 		out := filepath.Join(t.TempDir(), "image")
-		r, err := Salvage(ctx, Source{DB: path, WALDir: wal}, out, nil)
+		r, err := Salvage(ctx, cluster.MemberFiles{DB: path, WALDir: wal}, out, nil)
 		if err != nil {
-			if _, err := RecoverPages(ctx, Source{DB: path, WALDir: wal}, out, nil); err != nil {
+			if _, err := RecoverPages(ctx, cluster.MemberFiles{DB: path, WALDir: wal}, out, nil); err != nil {
 				return
 			}
 		}

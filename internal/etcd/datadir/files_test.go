@@ -12,11 +12,12 @@ import (
 	"unsafe"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 	"go.uber.org/zap"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
 func (c crashed) snapshots(t *testing.T) {
@@ -152,7 +153,7 @@ func (c crashed) dbPages(t *testing.T) {
 			if len(d.Damage) == 0 || d.Damage[0].Kind != f.kind || d.Damage[0].Offset != f.at || d.DB.OK != f.known {
 				t.Fatalf("got db %+v, damage %+v; want %s at byte %d", d.DB, d.Damage, f.kind, f.at)
 			}
-			_, err := datadir.Salvage(t.Context(), datadir.Source{DB: dbOf(dir)}, filepath.Join(t.TempDir(), "i"), nil)
+			_, err := datadir.Salvage(t.Context(), cluster.MemberFiles{DB: dbOf(dir)}, filepath.Join(t.TempDir(), "i"), nil)
 			survives := strings.HasSuffix(name, " meta")
 			if survives != (err == nil) {
 				t.Errorf("Salvage: got error %v, want success = %t", err, survives)
@@ -162,7 +163,7 @@ func (c crashed) dbPages(t *testing.T) {
 				t.Errorf("with a WAL from the first entry: got %+v, %v; want all data", r, err)
 			}
 			if name == "zeroed page" {
-				r := must(datadir.Salvage(t.Context(), datadir.Source{DB: dbOf(c.dir), WALDir: walOf(dir)}, filepath.Join(t.TempDir(), "i"), nil))(t)
+				r := must(datadir.Salvage(t.Context(), cluster.MemberFiles{DB: dbOf(c.dir), WALDir: walOf(dir)}, filepath.Join(t.TempDir(), "i"), nil))(t)
 				if r.Content != c.live {
 					t.Errorf("with another db: got %+v, want all data", r.Content)
 				}
@@ -255,7 +256,7 @@ func (c crashed) recoverPages(t *testing.T) {
 	dir := c.copy(t, c.dir)
 	edit(t, dbOf(dir), func(b []byte) []byte { clear(b[:8192]); return b })
 	before := treeState(t, dir)
-	if _, err := datadir.Salvage(t.Context(), datadir.Source{DB: dbOf(dir)}, filepath.Join(t.TempDir(), "i"), nil); err == nil {
+	if _, err := datadir.Salvage(t.Context(), cluster.MemberFiles{DB: dbOf(dir)}, filepath.Join(t.TempDir(), "i"), nil); err == nil {
 		t.Error("Salvage without meta pages succeeded, want an error")
 	}
 	s := must(datadir.RecoverPages(t.Context(), source(dir), filepath.Join(t.TempDir(), "i"), nil))(t)

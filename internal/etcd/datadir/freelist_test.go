@@ -140,7 +140,7 @@ func expectCleanRestore(t *testing.T, path string) {
 		t.Fatal(err)
 	}
 	image := filepath.Join(t.TempDir(), "image")
-	if _, err := Salvage(t.Context(), Source{DB: path}, image, nil); err != nil {
+	if _, err := Salvage(t.Context(), cluster.MemberFiles{DB: path}, image, nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, made := range []string{filepath.Join(dir, "member", "snap", "db"), image} {

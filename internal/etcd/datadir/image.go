@@ -20,7 +20,7 @@ import (
 
 // sourceFingerprint hashes the paths, sizes and modification times of a source's files, so that any
 // write to them changes the result.
-func sourceFingerprint(src Source) (string, error) {
+func sourceFingerprint(src cluster.MemberFiles) (string, error) {
 	h := sha256.New()
 	hashFileInfo := func(path string) error {
 		info, err := os.Stat(path)

@@ -19,6 +19,8 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 // memoryKeysEnv sets the number of keys in TestIntegrationMemory. Releases are tested with 20,000,000.
@@ -64,7 +66,7 @@ func memoryTasks() map[string]func(ctx context.Context, dir string) error {
 		"restore":           func(ctx context.Context, dir string) error { return restore(ctx, dir, "all", false) },
 		"restore compacted": func(ctx context.Context, dir string) error { return restore(ctx, dir, "live", true) },
 		"salvage": func(ctx context.Context, dir string) error {
-			r, err := Salvage(ctx, Source{DB: filepath.Join(dir, "db"), WALDir: filepath.Join(dir, "wal")}, filepath.Join(dir, "image"), nil)
+			r, err := Salvage(ctx, cluster.MemberFiles{DB: filepath.Join(dir, "db"), WALDir: filepath.Join(dir, "wal")}, filepath.Join(dir, "image"), nil)
 			if err == nil && (r.Applied < 1000 || len(r.Damage) > 0) {
 				err = fmt.Errorf("%+v", r)
 			}

@@ -98,13 +98,13 @@ const MaxPageList = 1000
 // probable or missing. For an intact db use [Salvage], which loses nothing and keeps the history.
 //
 // The source is not modified. Repeating a finished recovery returns its report, which is stored in out.json.
-func RecoverPages(ctx context.Context, src Source, out string, progress func(done, total int64)) (RecoveredPages, error) {
+func RecoverPages(ctx context.Context, src cluster.MemberFiles, out string, progress func(done, total int64)) (RecoveredPages, error) {
 	return runOperation(i18n.Textf("recover pages of %s", src.DB), progress, func(progress func(done, total int64)) (RecoveredPages, error) {
 		return recoverPages(ctx, src, out, progress)
 	})
 }
 
-func recoverPages(ctx context.Context, src Source, out string, progress func(done, total int64)) (RecoveredPages, error) {
+func recoverPages(ctx context.Context, src cluster.MemberFiles, out string, progress func(done, total int64)) (RecoveredPages, error) {
 	source, err := sourceFingerprint(src)
 	if err != nil {
 		return RecoveredPages{}, err
@@ -139,7 +139,7 @@ func recoverPages(ctx context.Context, src Source, out string, progress func(don
 }
 
 // finish applies the WAL to the recovered db if possible, and publishes the image.
-func (sc *pageReader) finish(ctx context.Context, src Source, work, out string) (RecoveredPages, error) {
+func (sc *pageReader) finish(ctx context.Context, src cluster.MemberFiles, work, out string) (RecoveredPages, error) {
 	r := &sc.report
 	r.LastIndex = r.Index
 	if r.Unproven = src.Unproven; r.Unproven != "" {
@@ -185,7 +185,7 @@ func (sc *pageReader) applyWAL(ctx context.Context, walDir, work string, rep *Re
 		return err
 	}
 	defer dbFile.Close()
-	t, err := tailOf(ctx, Source{DB: work, WALDir: walDir}, dbFile)
+	t, err := tailOf(ctx, cluster.MemberFiles{DB: work, WALDir: walDir}, dbFile)
 	if err != nil || t.Remaining() == 0 {
 		return err
 	}

@@ -96,7 +96,7 @@ func (w testDB) recoverDamaged(t *testing.T, damage func(b []byte) []byte) Recov
 		t.Fatal(err)
 	}
 	out := broken + ".image"
-	s, err := RecoverPages(t.Context(), Source{DB: broken}, out, nil)
+	s, err := RecoverPages(t.Context(), cluster.MemberFiles{DB: broken}, out, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -279,7 +279,7 @@ func TestPageRecoveryRejectsNonDB(t *testing.T) {
 	if err := os.WriteFile(path, []byte(strings.Repeat("hello\n", 9999)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if s, err := RecoverPages(t.Context(), Source{DB: path}, path+".out", nil); err == nil {
+	if s, err := RecoverPages(t.Context(), cluster.MemberFiles{DB: path}, path+".out", nil); err == nil {
 		t.Errorf("got %+v, want an error", s)
 	}
 	if left, _ := filepath.Glob(path + ".*"); len(left) > 0 {

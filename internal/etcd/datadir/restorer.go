@@ -152,7 +152,7 @@ func (w *restorer) sourceFingerprint() (string, error) {
 	if w.inPlace {
 		return "", nil
 	}
-	return sourceFingerprint(Source{DB: w.opts.Source})
+	return sourceFingerprint(cluster.MemberFiles{DB: w.opts.Source})
 }
 
 // restoreNote is stored next to the first member's data dir while the finished data dirs are being

@@ -19,22 +19,6 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
 )
 
-// Source identifies the files to salvage: one member's db, and the WAL of the same or another member
-// of the cluster. All members have the same committed entries.
-type Source struct {
-	// DB is the path of the db file. If it is empty, the WAL must start at the first entry.
-	DB string `json:"db"`
-	// WALDir is the WAL directory. If it is empty, only the db is salvaged.
-	WALDir string `json:"walDir,omitempty"`
-	// Served skips the check that the db and the WAL belong together, because etcd has been serving
-	// from both.
-	Served bool `json:"served,omitempty"`
-	// Until is the revision at which the replay stops. 0 replays everything.
-	Until int64 `json:"until,omitempty"`
-	// Unproven says why the files cannot be trusted, if they have failed a checksum. The report repeats it.
-	Unproven string `json:"unproven,omitempty"`
-}
-
 // Report is the result of a salvage.
 type Report struct {
 	// Image is the path of the snapshot file, SHA256 the checksum of the whole file, and Bytes its size.
@@ -87,7 +71,7 @@ type Report struct {
 // space, or out already contains something else.
 //
 // Repeating a finished salvage returns its Report, which is stored in out.json.
-func Salvage(ctx context.Context, src Source, out string, progress func(done, total int64)) (Report, error) {
+func Salvage(ctx context.Context, src cluster.MemberFiles, out string, progress func(done, total int64)) (Report, error) {
 	return runOperation(i18n.Textf("salvage %s", src.DB), progress, func(progress func(done, total int64)) (Report, error) {
 		return salvage(ctx, src, out, progress)
 	})
@@ -107,7 +91,7 @@ func runOperation[R any](what i18n.Text, progress func(done, total int64), do fu
 }
 
 // salvage returns the report of an identical earlier salvage, or else builds and publishes the image.
-func salvage(ctx context.Context, src Source, out string, progress func(done, total int64)) (Report, error) {
+func salvage(ctx context.Context, src cluster.MemberFiles, out string, progress func(done, total int64)) (Report, error) {
 	src.DB = effectiveDB(ctx, src.DB, src.WALDir)
 	source, err := sourceFingerprint(src)
 	if err != nil {
@@ -139,7 +123,7 @@ func salvage(ctx context.Context, src Source, out string, progress func(done, to
 }
 
 // buildImage writes the finished image of a db and its WAL to draft.part.
-func buildImage(ctx context.Context, src Source, draft string, progress func(done, total int64)) (Report, error) {
+func buildImage(ctx context.Context, src cluster.MemberFiles, draft string, progress func(done, total int64)) (Report, error) {
 	if src.DB == "" {
 		return Report{}, &brokenDBError{i18n.Errorf("the db belongs to another history"), 0}
 	}
@@ -295,7 +279,7 @@ type walTail struct {
 func (t walTail) reached(revision int64) bool { return t.until > 0 && revision >= t.until }
 
 // tailOf returns the WAL entries after the db's applied index.
-func tailOf(ctx context.Context, src Source, dbFile *bolt.File) (walTail, error) {
+func tailOf(ctx context.Context, src cluster.MemberFiles, dbFile *bolt.File) (walTail, error) {
 	if src.WALDir == "" {
 		return walTail{}, nil
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
@@ -81,11 +82,11 @@ func TestSalvageDBWithoutWAL(t *testing.T) {
 	if err != nil || int64(len(db)) != want.Bytes-sha256.Size {
 		t.Fatalf("%d of %d bytes are left, %v", len(db), want.Bytes, err)
 	}
-	if got, err := Salvage(t.Context(), Source{DB: want.Image}, out(), nil); err != nil || got.Content != want.Content {
+	if got, err := Salvage(t.Context(), cluster.MemberFiles{DB: want.Image}, out(), nil); err != nil || got.Content != want.Content {
 		t.Errorf("got %+v, %v; want %+v", got.Content, err, want.Content)
 	}
 	clear(db[2*4096:]) // all but the meta pages
-	if _, err := Salvage(t.Context(), Source{DB: writeSource(t, db, nil).DB}, out(), nil); err == nil || !strings.Contains(err.Error(), "at byte") {
+	if _, err := Salvage(t.Context(), cluster.MemberFiles{DB: writeSource(t, db, nil).DB}, out(), nil); err == nil || !strings.Contains(err.Error(), "at byte") {
 		t.Errorf("without its pages: got %v, want an error with an offset", err)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
@@ -55,7 +56,7 @@ func writeWAL(t *testing.T, after, term uint64, requests ...*raftRequest) string
 	return dir
 }
 
-func salvaged(t *testing.T, s Source) Report {
+func salvaged(t *testing.T, s cluster.MemberFiles) Report {
 	t.Helper()
 	r, err := Salvage(t.Context(), s, filepath.Join(t.TempDir(), "image"), nil)
 	if err != nil {
@@ -67,18 +68,18 @@ func salvaged(t *testing.T, s Source) Report {
 // seedImage salvages the db of a real etcd.
 func seedImage(t *testing.T) Report {
 	t.Helper()
-	return salvaged(t, Source{DB: writeSource(t, seeds(t, ".db")[1], nil).DB})
+	return salvaged(t, cluster.MemberFiles{DB: writeSource(t, seeds(t, ".db")[1], nil).DB})
 }
 
 // withWAL returns a Source with the image from and a WAL that continues it with the requests.
-func withWAL(t *testing.T, from Report, requests ...*raftRequest) Source {
+func withWAL(t *testing.T, from Report, requests ...*raftRequest) cluster.MemberFiles {
 	t.Helper()
-	return Source{DB: from.Image, WALDir: writeWAL(t, from.LastIndex, from.LastTerm, requests...)}
+	return cluster.MemberFiles{DB: from.Image, WALDir: writeWAL(t, from.LastIndex, from.LastTerm, requests...)}
 }
 
 func TestSalvageStopsAtRequestedRevision(t *testing.T) {
 	db := seedImage(t)
-	for applier, s := range map[string]Source{
+	for applier, s := range map[string]cluster.MemberFiles{
 		"Salvor's": withWAL(t, db, putRequest("a", 0), putRequest("b", 0), putRequest("c", 0)),
 		"etcd's":   withWAL(t, db, addRoleRequest(), putRequest("a", 0), putRequest("b", 0), putRequest("c", 0)),
 	} {
@@ -168,7 +169,7 @@ func TestSalvageRejectsOneBadRecord(t *testing.T) {
 	}
 	db = bytes.ReplaceAll(db, []byte("\x07the key"), []byte("\x7fthe key")) // its length
 	clear(db[:4096])
-	_, err = Salvage(t.Context(), Source{DB: writeSource(t, db, nil).DB}, filepath.Join(t.TempDir(), "image"), nil)
+	_, err = Salvage(t.Context(), cluster.MemberFiles{DB: writeSource(t, db, nil).DB}, filepath.Join(t.TempDir(), "image"), nil)
 	if err == nil || !strings.Contains(err.Error(), "damaged (1 defect,") {
 		t.Errorf("got %v, want an error about exactly one defect", err)
 	}
@@ -191,14 +192,14 @@ func TestSalvageRejectsWALOfAnotherHistory(t *testing.T) {
 	for range db.LastIndex + 1 {
 		requests = append(requests, putRequest("a", 0))
 	}
-	_, err := Salvage(t.Context(), Source{DB: db.Image, WALDir: writeWAL(t, 0, db.LastTerm+1, requests...)}, filepath.Join(t.TempDir(), "image"), nil)
+	_, err := Salvage(t.Context(), cluster.MemberFiles{DB: db.Image, WALDir: writeWAL(t, 0, db.LastTerm+1, requests...)}, filepath.Join(t.TempDir(), "image"), nil)
 	if err == nil || !strings.Contains(err.Error(), "belongs to another history") {
 		t.Errorf("got %v, want an error about another history", err)
 	}
 }
 
 func TestFinishedSalvageIsNotRepeated(t *testing.T) {
-	s := Source{DB: seedImage(t).Image}
+	s := cluster.MemberFiles{DB: seedImage(t).Image}
 	first := salvaged(t, s)
 	again, err := Salvage(t.Context(), s, first.Image, func(int64, int64) { t.Error("progress was reported, so the salvage ran again") })
 	if err != nil || again.SHA256 != first.SHA256 {

@@ -24,7 +24,7 @@ type Seed struct {
 	// Build must have a BumpRevision. Its Image is the source, unless there are Files.
 	Build
 	// Files are those of a stopped member.
-	Files *Source
+	Files *cluster.MemberFiles
 	// MoveImage turns the image itself into the db, if both are on one file system. The image is deleted either way.
 	MoveImage bool
 	// Summary, if not nil, sees the source's live keys, and is then kept in the build's record.
@@ -114,12 +114,12 @@ func (s Seed) provideDB(ctx context.Context, path string, meter *progressMeter) 
 	if s.MoveImage && os.Link(s.Image, path) == nil {
 		return nil, nil
 	}
-	_, err = copyUnchanged(ctx, Source{DB: s.Image}, path, meter)
+	_, err = copyUnchanged(ctx, cluster.MemberFiles{DB: s.Image}, path, meter)
 	return nil, err
 }
 
 // copyUnchanged is like replayTo, but fails if something writes to the source meanwhile.
-func copyUnchanged(ctx context.Context, src Source, path string, meter *progressMeter) (r *Report, err error) {
+func copyUnchanged(ctx context.Context, src cluster.MemberFiles, path string, meter *progressMeter) (r *Report, err error) {
 	r = new(Report)
 	if r.Source, err = sourceFingerprint(src); err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -59,7 +60,7 @@ func TestSeedKeepsItsSource(t *testing.T) {
 	m.stop()
 	image, files := filepath.Join(root, "image.db"), source(m.dir)
 	must(datadir.Salvage(ctx, files, image, nil))(t)
-	seed := func(files *datadir.Source) datadir.Seed {
+	seed := func(files *cluster.MemberFiles) datadir.Seed {
 		return datadir.Seed{Files: files, Build: datadir.Build{Image: image, Dir: filepath.Join(t.TempDir(), "new"),
 			Name: m.name, InitialCluster: m.name + "=" + m.peer, Token: "t", BumpRevision: 1000, MarkCompacted: true}}
 	}

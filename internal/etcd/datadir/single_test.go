@@ -11,12 +11,13 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	savesnap "go.etcd.io/etcd/client/v3/snapshot"
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 	"go.uber.org/zap"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
 func dbOf(dir string) string  { return filepath.Join(dir, "member", "snap", "db") }
@@ -59,7 +60,7 @@ func crash(t *testing.T) crashed {
 	if !d.DB.OK || !d.Log.OK || len(d.Damage) > 0 || d.DB.Value.InUse != 0 || len(d.DB.Value.Members) != 1 {
 		t.Errorf("Inspect while etcd runs: got %+v, want metadata without damage or InUse", d)
 	}
-	if _, err := datadir.Salvage(ctx, datadir.Source{DB: dbOf(m.dir), WALDir: walOf(m.dir)}, filepath.Join(root, "x"), nil); !errors.Is(err, datadir.ErrInUse) {
+	if _, err := datadir.Salvage(ctx, cluster.MemberFiles{DB: dbOf(m.dir), WALDir: walOf(m.dir)}, filepath.Join(root, "x"), nil); !errors.Is(err, datadir.ErrInUse) {
 		t.Errorf("Salvage while etcd runs: got %v, want ErrInUse", err)
 	}
 	if _, err := datadir.ContentOf(ctx, dbOf(m.dir), 0); !errors.Is(err, datadir.ErrInUse) {
@@ -129,8 +130,8 @@ func (c crashed) copy(t *testing.T, from string) string {
 	return dir
 }
 
-func source(dir string) datadir.Source {
-	return datadir.Source{DB: dbOf(dir), WALDir: walOf(dir)}
+func source(dir string) cluster.MemberFiles {
+	return cluster.MemberFiles{DB: dbOf(dir), WALDir: walOf(dir)}
 }
 
 func (c crashed) inspect(t *testing.T) {

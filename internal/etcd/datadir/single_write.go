@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/checksum"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
@@ -29,7 +30,7 @@ func ReceiveSnapshot(ctx context.Context, stream SnapshotStream, path string, pr
 // ReplayInPlace is like [Salvage], but turns src.DB itself into the result. After an error that file is unusable,
 // so it must be a copy. The result is not inspected, so the report has no keys or content: [VerifyReceived]
 // does that, as for any snapshot that arrives on a host.
-func ReplayInPlace(ctx context.Context, src Source) (Report, error) {
+func ReplayInPlace(ctx context.Context, src cluster.MemberFiles) (Report, error) {
 	return runOperation(i18n.Textf("salvage %s", src.DB), nil, func(progress func(done, total int64)) (Report, error) {
 		r, meter := Report{Image: src.DB}, &progressMeter{report: progress}
 		if err := replayTo(ctx, src, src.DB, &r, meter); err != nil {
@@ -53,7 +54,7 @@ func ReplayInPlace(ctx context.Context, src Source) (Report, error) {
 }
 
 // replayTo checks a db, and writes it to out together with the rest of its WAL. out may be that db.
-func replayTo(ctx context.Context, src Source, out string, r *Report, meter *progressMeter) error {
+func replayTo(ctx context.Context, src cluster.MemberFiles, out string, r *Report, meter *progressMeter) error {
 	dbFile, err := openStopped(src.DB)
 	if err != nil {
 		return err

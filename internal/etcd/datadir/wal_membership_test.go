@@ -6,12 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
 // mismatchedDBAndWAL checks that a db and a WAL from different histories are detected, as after a
@@ -49,7 +50,7 @@ func (c crashed) mismatchedDBAndWAL(t *testing.T) {
 			if alien && (d.Log.Value.ReachIndex != d.Log.Value.LastIndex || d.Log.Value.RevisionsBeyondDB != 0) {
 				t.Errorf("got %+v, want no revisions from a WAL of another history", d.Log.Value)
 			}
-			_, err := datadir.Salvage(t.Context(), datadir.Source{DB: dbOf(x.db), WALDir: walOf(x.wal)}, filepath.Join(t.TempDir(), "i"), nil)
+			_, err := datadir.Salvage(t.Context(), cluster.MemberFiles{DB: dbOf(x.db), WALDir: walOf(x.wal)}, filepath.Join(t.TempDir(), "i"), nil)
 			if (err != nil && strings.Contains(err.Error(), "another history")) != x.alien || err != nil && !x.alien {
 				t.Errorf("Salvage: got error %v, want a history mismatch = %t", err, x.alien)
 			}

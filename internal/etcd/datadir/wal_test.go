@@ -10,14 +10,15 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
 func (c crashed) walMissing(t *testing.T) {
@@ -179,7 +180,7 @@ func (c crashed) otherHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Close()
-	_, err := datadir.Salvage(t.Context(), datadir.Source{DB: dbOf(c.dir), WALDir: walOf(dir)}, filepath.Join(t.TempDir(), "i"), nil)
+	_, err := datadir.Salvage(t.Context(), cluster.MemberFiles{DB: dbOf(c.dir), WALDir: walOf(dir)}, filepath.Join(t.TempDir(), "i"), nil)
 	if err == nil || !strings.Contains(err.Error(), "another history") {
 		t.Errorf("got %v, want an error about another history", err)
 	}

@@ -134,7 +134,7 @@ func (in *Input) salvage(ctx context.Context, wal string) (string, []cluster.Dam
 	if err != nil {
 		return "", nil, err
 	}
-	r, err := datadir.Salvage(ctx, datadir.Source{DB: in.DB, WALDir: wal}, filepath.Join(dir, "image.db"), nil)
+	r, err := datadir.Salvage(ctx, cluster.MemberFiles{DB: in.DB, WALDir: wal}, filepath.Join(dir, "image.db"), nil)
 	if err != nil {
 		return "", nil, in.Explain(err)
 	}

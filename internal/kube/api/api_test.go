@@ -34,7 +34,7 @@ func TestBuiltinResources(t *testing.T) {
 					continue
 				}
 				n++
-				got, ok := ByPath(kube.ResourcePath(g.Name, r.Resource))
+				got, ok := kube.ResourceAt(kube.ResourcePath(g.Name, r.Resource))
 				if !ok || got.Name != r.Resource || got.Kind != r.ResponseKind.Kind || got.Namespaced != (r.Scope == "Namespaced") || got.Group != g.Name && g.Name != "events.k8s.io" {
 					t.Errorf("%s of %s is %+v, %v", r.Resource, g.Name, got, ok)
 				}
@@ -45,7 +45,7 @@ func TestBuiltinResources(t *testing.T) {
 		t.Errorf("got %d resources, want at least 50", n)
 	}
 	for path, want := range map[string]bool{"example.com/widgets": true, "ranges": false, "masterleases": false, "foo/bar": false} {
-		if _, ok := ByPath(path); ok != want {
+		if _, ok := kube.ResourceAt(path); ok != want {
 			t.Errorf("ByPath(%s): got ok = %v, want %v", path, ok, want)
 		}
 	}

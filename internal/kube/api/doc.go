@@ -1,3 +1,3 @@
-// Package api describes the Kubernetes API: its resources and their etcd keys, their versions, and
+// Package api describes the Kubernetes API: the versions of its resources, and
 // how a stored object appears to a client. It does not serve anything.
 package api

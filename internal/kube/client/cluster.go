@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // SystemUID returns the UID of the kube-system namespace, which identifies a Kubernetes cluster.
@@ -63,7 +63,7 @@ func (c *Client) Nodes(ctx context.Context) (list []Node, now time.Time, err err
 	}
 	renewed := map[string]time.Time{}
 	for _, l := range leases.Items {
-		renewed[l.Name] = kube.LeaseOf(&l).Renewed
+		renewed[l.Name] = typed.LeaseOf(&l).Renewed
 	}
 	for _, n := range nodes.Items {
 		out := Node{Name: n.Metadata.Name, Renewed: renewed[n.Metadata.Name], Why: "no Ready condition", Deleting: n.Metadata.DeletionTimestamp != nil,
@@ -133,8 +133,8 @@ func (c *Client) Canary(ctx context.Context, name, value string) error {
 
 // ElectionLease returns the leader election Lease of a control plane component, or false if there
 // is none.
-func (c *Client) ElectionLease(ctx context.Context, name string) (kube.Lease, bool, error) {
+func (c *Client) ElectionLease(ctx context.Context, name string) (typed.Lease, bool, error) {
 	var l coordinationv1.Lease
 	found, err := c.find(ctx, "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/"+url.PathEscape(name), &l)
-	return kube.LeaseOf(&l), found, err
+	return typed.LeaseOf(&l), found, err
 }

@@ -6,7 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // podsPath returns the API path of the Pods on a node, or on all nodes if node is empty.
@@ -18,9 +18,9 @@ func podsPath(node string) string {
 }
 
 // Pods returns the Pods that should be running on a node, or on all nodes if node is empty.
-func (c *Client) Pods(ctx context.Context, node string) (pods []kube.Pod, err error) {
+func (c *Client) Pods(ctx context.Context, node string) (pods []typed.Pod, err error) {
 	err = listPaged(ctx, c, podsPath(node), mediaJSON, 500, func(o *corev1.Pod) {
-		if p, ok := kube.PodOf(o); ok {
+		if p, ok := typed.PodOf(o); ok {
 			pods = append(pods, p)
 		}
 	})

@@ -1,28 +1,16 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/kube"
 )
-
-// QuarantineSince is the annotation that records when a quarantine changed an object.
-const QuarantineSince = "salvor-quarantine/since"
-
-// QuarantineUndo is the annotation with the fields that undo what a quarantine changed.
-const QuarantineUndo = "salvor-quarantine/back"
-
-// QuarantinedSince returns when a quarantine created or changed an object.
-func QuarantinedSince(o map[string]any) time.Time {
-	m, _ := o["metadata"].(map[string]any)
-	notes, _ := m["annotations"].(map[string]any)
-	since, _ := cmp.Or(notes[QuarantineSince], m["creationTimestamp"]).(string)
-	t, _ := time.Parse(time.RFC3339, since) // the zero time counts as long ago
-	return t
-}
 
 // LongQuarantine returns the quarantine waves that have been suspended for more than an hour.
 func (c *Client) LongQuarantine(ctx context.Context) ([]string, error) {
@@ -44,10 +32,21 @@ func (c *Client) quarantineWaves(ctx context.Context, counts func(since time.Tim
 		}
 		for _, o := range all {
 			m, _ := o["metadata"].(map[string]any)
-			if labels, _ := m["labels"].(map[string]any); counts(QuarantinedSince(o)) {
+			if labels, _ := m["labels"].(map[string]any); counts(kube.QuarantinedSince(o)) {
 				waves[fmt.Sprint(labels["salvor-quarantine"])] = true
 			}
 		}
 	}
 	return slices.Sorted(maps.Keys(waves)), nil
+}
+
+// EnforcesQuarantine reports whether the API server enforces the named policy of a quarantine wave. As a
+// probe, the policy denies every dry run for an object with the policy's own name.
+func (c *Client) EnforcesQuarantine(ctx context.Context, policy, wave string) (bool, error) {
+	_, _, err := c.Create(ctx, "/api/v1/namespaces/kube-system/configmaps", map[string]any{"metadata": map[string]any{"name": policy}}, WriteOptions{Manager: "salvor", Dry: true})
+	// The policy keeps the short form of the command, so that every version recognizes it.
+	if HasStatus(err, http.StatusForbidden) && strings.Contains(err.Error(), "salvor quarantine lift "+wave) {
+		return true, nil
+	}
+	return false, err
 }

@@ -9,12 +9,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // AwaitPods watches all Pods until none is pending. A Pod that is deleted or has finished is not pending.
 // It fails if the watch ends first.
-func (c *Client) AwaitPods(ctx context.Context, isPending func(kube.Pod) bool) error {
+func (c *Client) AwaitPods(ctx context.Context, isPending func(typed.Pod) bool) error {
 	// Changes during the list are seen twice, rather than missed.
 	var first page[metadata]
 	if err := c.get(ctx, withLimit(podsPath(""), 1), mediaMetadata, &first); err != nil {
@@ -23,7 +23,7 @@ func (c *Client) AwaitPods(ctx context.Context, isPending func(kube.Pod) bool) e
 	pending := map[string]bool{}
 	update := func(o *corev1.Pod, exists bool) {
 		delete(pending, string(o.UID))
-		if p, ok := kube.PodOf(o); exists && ok && isPending(p) {
+		if p, ok := typed.PodOf(o); exists && ok && isPending(p) {
 			pending[string(o.UID)] = true
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -30,7 +30,7 @@ func TestIntegrationAwaitPods(t *testing.T) {
 		send(http.MethodPost, pods, object{"metadata": object{"name": name}, "spec": object{"containers": []object{{"name": "c", "image": "none"}}}})
 	}
 	var seenReady []string
-	err = c.AwaitPods(ctx, func(p kube.Pod) bool {
+	err = c.AwaitPods(ctx, func(p typed.Pod) bool {
 		switch {
 		case p.Ready:
 			seenReady = append(seenReady, p.Name)

@@ -12,11 +12,12 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // ClosedHook is a fail-closed webhook in a running cluster.
 type ClosedHook struct {
-	kube.Hook
+	typed.Hook
 	// Object is the KIND/NAME of the webhook configuration.
 	Object string
 	// Ready is true if its Service has a ready endpoint.
@@ -63,13 +64,13 @@ func (c *Client) ClosedHooks(ctx context.Context) ([]ClosedHook, error) {
 		}
 		for _, raw := range items {
 			var o metadata
-			hooks, err := kube.ReadHooks(raw, kind == mutatingKind)
+			hooks, err := typed.ReadHooks(raw, kind == mutatingKind)
 			if err = errors.Join(err, json.Unmarshal(raw, &o)); err != nil {
 				return nil, err
 			}
 			for _, h := range hooks {
 				if h.Service != "" {
-					out = append(out, ClosedHook{Hook: h, Object: kind + "/" + o.Name, Bypassed: o.Annotations[QuarantineUndo]})
+					out = append(out, ClosedHook{Hook: h, Object: kind + "/" + o.Name, Bypassed: o.Annotations[kube.QuarantineUndo]})
 				}
 			}
 		}
@@ -93,7 +94,7 @@ func (c *Client) ClosedHooks(ctx context.Context) ([]ClosedHook, error) {
 func (c *Client) ServiceReady(ctx context.Context, namespace, name string) (ready bool, changed time.Time, err error) {
 	all, err := listSmall[discoveryv1.EndpointSlice](ctx, c, endpointSlicesPath(namespace, name), mediaJSON)
 	for _, s := range all {
-		ready = ready || slices.ContainsFunc(s.Endpoints, kube.EndpointReady)
+		ready = ready || slices.ContainsFunc(s.Endpoints, typed.EndpointReady)
 		if at, err := time.Parse(time.RFC3339, s.Annotations[corev1.EndpointsLastChangeTriggerTime]); err == nil && at.After(changed) {
 			changed = at.UTC()
 		}

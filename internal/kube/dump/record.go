@@ -9,7 +9,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
 // Record is one object. A backup stores records as JSON Lines, so its fields must not change.
@@ -52,7 +51,7 @@ func (r resource) record(item json.RawMessage) (Record, error) {
 // resource that this version of Salvor does not know.
 func (r Record) Resource() string {
 	key, _ := kube.Split(r.Key)
-	if known, ok := api.ByPath(key.Resource); ok {
+	if known, ok := kube.ResourceAt(key.Resource); ok {
 		return resource{group: known.Group, plural: known.Name}.name()
 	}
 	return key.Resource

@@ -5,10 +5,11 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 func (s *Scan) recordExternalAddress(key string, value []byte) error {
-	address, err := kube.ExternalAddress(value)
+	address, err := typed.ExternalAddress(value)
 	if address != "" {
 		s.out.External.Add(strings.TrimPrefix(key, kube.Root+"services/specs/") + " (" + address + ")")
 	}
@@ -27,7 +28,7 @@ func (s *Scan) findExternalStore(p kube.ObjectKey, value []byte) error {
 	default:
 		return nil
 	}
-	data, err := kube.ConfigMap(value)
+	data, err := typed.ConfigMap(value)
 	if v := data[field]; v != "" && !strings.HasPrefix(v, "http://<") { // not the placeholder in Calico's manifest
 		s.out.OtherStores = append(s.out.OtherStores, fmt.Sprintf("%s: ConfigMap %s/%s, %s: %s", product, p.Namespace, p.Name, field, v))
 	}

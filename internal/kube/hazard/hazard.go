@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/bootstrap"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // Inputs is the state of the host that the data is compared with.
@@ -67,7 +68,7 @@ type owned struct {
 
 type volume struct {
 	name string
-	kube.Volume
+	typed.Volume
 }
 
 // New starts a scan.

@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // scanKind handles the kinds that can cause trouble after a restore.
@@ -28,13 +29,13 @@ func (s *Scan) scanKind(key string, p kube.ObjectKey, value []byte, o kube.Metad
 	case "persistentvolumeclaims":
 		s.claims[p.Namespace+"/"+p.Name] = true
 	case "endpointslices":
-		service, ready, err := kube.ReadEndpointSlice(value)
+		service, ready, err := typed.ReadEndpointSlice(value)
 		if err != nil {
 			return err
 		}
 		s.readyServices[p.Namespace+"/"+service] = s.readyServices[p.Namespace+"/"+service] || ready
 	case "persistentvolumes":
-		v, err := kube.ReadVolume(value)
+		v, err := typed.ReadVolume(value)
 		if err != nil {
 			return err
 		}
@@ -44,9 +45,9 @@ func (s *Scan) scanKind(key string, p kube.ObjectKey, value []byte, o kube.Metad
 			s.volumes = append(s.volumes, volume{p.Name, v})
 		}
 	case "jobs":
-		return addIfActive(&s.out.Jobs, key, value, kube.IsJobActive)
+		return addIfActive(&s.out.Jobs, key, value, typed.IsJobActive)
 	case "cronjobs":
-		return addIfActive(&s.out.CronJobs, key, value, kube.IsCronJobActive)
+		return addIfActive(&s.out.CronJobs, key, value, typed.IsCronJobActive)
 	case "validatingwebhookconfigurations", "mutatingwebhookconfigurations":
 		return s.recordWebhooks(p, value, o)
 	case "configmaps":
@@ -70,7 +71,7 @@ func (s *Scan) readRootCA(p kube.ObjectKey, value []byte) error {
 	if p.Namespace != "kube-system" || p.Name != "kube-root-ca.crt" {
 		return nil
 	}
-	data, err := kube.ConfigMap(value)
+	data, err := typed.ConfigMap(value)
 	if err != nil {
 		return err
 	}
@@ -80,7 +81,7 @@ func (s *Scan) readRootCA(p kube.ObjectKey, value []byte) error {
 
 // checkToken verifies the signatures of the first three stored tokens with the host's public key.
 func (s *Scan) checkToken(value []byte) error {
-	token, err := kube.LegacyToken(value)
+	token, err := typed.LegacyToken(value)
 	if err != nil || token == "" || s.tokensChecked >= 3 {
 		return err
 	}

@@ -10,25 +10,26 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // pending holds what can be evaluated only after all objects have been seen.
 type pending struct {
-	policies           map[string]kube.Policy // policies that fail closed and take parameters
-	hasDenyBinding     map[string]bool        // policies that have a binding with the Deny action
-	crdKinds           map[string]bool        // GROUP/KIND of each CRD
-	apiServiceBackends map[string]string      // APIService → its Service
-	conversionBackends map[string]string      // CRD → the Service of its conversion webhook
-	attachments        map[string]kube.Attachment
-	leases             map[string]kube.Lease
+	policies           map[string]typed.Policy // policies that fail closed and take parameters
+	hasDenyBinding     map[string]bool         // policies that have a binding with the Deny action
+	crdKinds           map[string]bool         // GROUP/KIND of each CRD
+	apiServiceBackends map[string]string       // APIService → its Service
+	conversionBackends map[string]string       // CRD → the Service of its conversion webhook
+	attachments        map[string]typed.Attachment
+	leases             map[string]typed.Lease
 	configuredNodes    map[string]bool // the nodes in Salvor's configuration
 	storedNodes        map[string]bool // the nodes in the scanned data
 	dataPlaneRanks     map[string]int  // data plane workload → its dataPlaneRank
 }
 
 func newPending(in Inputs) pending {
-	p := pending{policies: map[string]kube.Policy{}, hasDenyBinding: map[string]bool{}, crdKinds: map[string]bool{}, apiServiceBackends: map[string]string{}, conversionBackends: map[string]string{},
-		attachments: map[string]kube.Attachment{}, leases: map[string]kube.Lease{}, configuredNodes: map[string]bool{}, storedNodes: map[string]bool{}, dataPlaneRanks: map[string]int{}}
+	p := pending{policies: map[string]typed.Policy{}, hasDenyBinding: map[string]bool{}, crdKinds: map[string]bool{}, apiServiceBackends: map[string]string{}, conversionBackends: map[string]string{},
+		attachments: map[string]typed.Attachment{}, leases: map[string]typed.Lease{}, configuredNodes: map[string]bool{}, storedNodes: map[string]bool{}, dataPlaneRanks: map[string]int{}}
 	for _, n := range in.Inventory {
 		p.configuredNodes[n] = true
 	}
@@ -45,7 +46,7 @@ func (s *Scan) collect(key string, p kube.ObjectKey, value []byte, o kube.Metada
 			s.dataPlaneRanks[p.Resource+"/"+p.Namespace+"/"+p.Name] = rank
 		}
 	case "leases":
-		l, err := kube.ReadLease(value)
+		l, err := typed.ReadLease(value)
 		if err != nil {
 			return err
 		}
@@ -54,25 +55,25 @@ func (s *Scan) collect(key string, p kube.ObjectKey, value []byte, o kube.Metada
 		}
 		s.leases[p.Namespace+"/"+p.Name] = l
 	case "volumeattachments":
-		a, err := kube.ReadAttachment(value)
+		a, err := typed.ReadAttachment(value)
 		if err != nil {
 			return err
 		}
 		s.attachments[p.Name] = a
 	case "clusterrolebindings":
-		admins, err := kube.Admins(value)
+		admins, err := typed.Admins(value)
 		s.out.Admins = append(s.out.Admins, admins...)
 		return err
 	case "horizontalpodautoscalers":
-		return addIfActive(&s.out.Autoscalers, key, value, kube.CanScale)
+		return addIfActive(&s.out.Autoscalers, key, value, typed.CanScale)
 	case "validatingadmissionpolicies":
-		policy, closed, err := kube.ReadPolicy(value)
+		policy, closed, err := typed.ReadPolicy(value)
 		if closed && policy.Kind != "" {
 			s.policies[p.Name] = policy
 		}
 		return err
 	case "validatingadmissionpolicybindings":
-		name, denies, err := kube.PolicyBinding(value)
+		name, denies, err := typed.PolicyBinding(value)
 		s.hasDenyBinding[name] = s.hasDenyBinding[name] || denies
 		return err
 	}

@@ -7,11 +7,12 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 type hook struct {
 	object string
-	kube.Hook
+	typed.Hook
 }
 
 // pod holds the parts of a Pod that a webhook's selectors use.
@@ -21,7 +22,7 @@ type pod struct {
 }
 
 func (s *Scan) recordWebhooks(p kube.ObjectKey, value []byte, o kube.Metadata) error {
-	hooks, err := kube.ReadHooks(value, p.Resource == "mutatingwebhookconfigurations")
+	hooks, err := typed.ReadHooks(value, p.Resource == "mutatingwebhookconfigurations")
 	for _, h := range hooks {
 		if h.Service != "" {
 			s.hooks = append(s.hooks, hook{o.Kind + "/" + p.Name, h})

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // uidPrefixLen is how many characters of a Pod's UID are kept, enough to distinguish the Pods on
@@ -18,7 +19,7 @@ func (s *Scan) recordPod(p kube.ObjectKey, value []byte, o kube.Metadata) error 
 	if len(s.configuredNodes) == 0 {
 		return nil
 	}
-	node, runs, err := kube.PodNode(value)
+	node, runs, err := typed.PodNode(value)
 	if err != nil {
 		return err
 	}

@@ -2,16 +2,22 @@ package inventory
 
 import "slices"
 
-// objectName identifies an object without its UID. The kind of an unreadable custom resource is empty,
+// ObjectName identifies an object without its UID. The kind of an unreadable custom resource is empty,
 // because its key does not show it.
-type objectName struct{ group, kind, namespace, name string }
+type ObjectName struct{ Group, Kind, Namespace, Name string }
+
+// AddUnreadable records an object that is encrypted or cannot be decoded.
+func (in *Inventory) AddUnreadable(name ObjectName) { in.unreadable[name] = true }
+
+// AddOwner records the name by which a dependent refers to its owner.
+func (in *Inventory) AddOwner(uid string, name ObjectName) { in.owners[uid] = name }
 
 // mayBeUnreadable reports whether an unreadable object, such as an encrypted Secret, has the name of
 // an owner. An owner is either in its dependent's namespace or cluster-scoped.
 func (in *Inventory) mayBeUnreadable(uid string) bool {
 	o := in.owners[uid]
-	return slices.ContainsFunc([]string{o.namespace, ""}, func(namespace string) bool {
-		return in.unreadable[objectName{o.group, o.kind, namespace, o.name}] || in.unreadable[objectName{o.group, "", namespace, o.name}]
+	return slices.ContainsFunc([]string{o.Namespace, ""}, func(namespace string) bool {
+		return in.unreadable[ObjectName{o.Group, o.Kind, namespace, o.Name}] || in.unreadable[ObjectName{o.Group, "", namespace, o.Name}]
 	})
 }
 

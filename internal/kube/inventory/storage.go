@@ -1,14 +1,6 @@
 package inventory
 
-import (
-	"cmp"
-	"encoding/json"
-	"strings"
-
-	corev1 "k8s.io/api/core/v1"
-
-	"github.com/salvor-project/salvor/internal/kube/edit"
-)
+import "strings"
 
 // Claim is a PersistentVolumeClaim.
 type Claim struct {
@@ -30,43 +22,12 @@ type Volume struct {
 	Node, Zone string
 }
 
-func volumeOf(m Meta, o *corev1.PersistentVolume) Volume {
-	v := Volume{Meta: m, Reclaim: string(o.Spec.PersistentVolumeReclaimPolicy), Phase: string(o.Status.Phase), Zone: o.Labels[corev1.LabelTopologyZone]}
-	if c := o.Spec.ClaimRef; c != nil {
-		v.Claim, v.ClaimUID = c.Namespace+"/"+c.Name, string(c.UID)
-	}
-	var sources map[string]edit.Object // exactly one is set
-	b, _ := json.Marshal(o.Spec.PersistentVolumeSource)
-	_ = json.Unmarshal(b, &sources)
-	for kind, s := range sources {
-		v.Driver = cmp.Or(edit.Text(s, "driver"), kind)
-		for _, field := range []string{"volumeHandle", "path", "volumeID", "volumePath", "image", "iqn", "pdName", "diskURI", "shareName"} {
-			if v.Handle == "" && edit.Text(s, field) != "" {
-				v.Handle, v.HandlePath = edit.Text(s, field), []string{"spec", kind, field}
-			}
-		}
-		if server := edit.Text(s, "server"); server != "" {
-			v.Driver += " " + server
-		}
-	}
-	for _, t := range valueOrZero(valueOrZero(o.Spec.NodeAffinity).Required).NodeSelectorTerms {
-		for _, e := range t.MatchExpressions {
-			if IsZone(e.Key) {
-				v.Zone = strings.Join(e.Values, ",")
-			} else if IsHost(e.Key) {
-				v.Node = strings.Join(e.Values, ",")
-			}
-		}
-	}
-	return v
-}
-
 // IsZone reports whether a label key names a zone. CSI drivers define their own such labels.
 func IsZone(label string) bool { return strings.HasSuffix(label, "/zone") }
 
 // IsHost reports whether a label key names a single node.
 func IsHost(label string) bool {
-	return label == corev1.LabelHostname || strings.HasSuffix(label, "/node") || strings.HasSuffix(label, "/nodename")
+	return label == "kubernetes.io/hostname" || strings.HasSuffix(label, "/node") || strings.HasSuffix(label, "/nodename")
 }
 
 // Abandoned returns the names of the volumes that have lost their PVC or are about to. With the

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // Kind says what happened to a key between A and B.
@@ -83,7 +84,7 @@ func newChange(kind Kind, a, b *Entry) Change {
 	}
 	// Controllers recreate owned objects and rewrite statuses, so neither needs to be restored.
 	owned := len(c.newest().meta.Owners) > 0
-	sameNode := kind == Changed && strings.HasPrefix(key, kube.Root+"minions/") && kube.SameNodeSpec(a.Value, b.Value)
+	sameNode := kind == Changed && strings.HasPrefix(key, kube.Root+"minions/") && typed.SameNodeSpec(a.Value, b.Value)
 	statusOnly := (c.SameSpec || sameNode) && c.sameLabelsAndAnnotations()
 	c.Routine = kube.IsRoutine(key) || owned || statusOnly
 	return c
@@ -120,6 +121,6 @@ func (c *Change) readSide(o *Entry) *Version {
 		v.Encrypted = meta.Provider
 		return v
 	}
-	v.Images = kube.Images(o.Value)
+	v.Images = typed.Images(o.Value)
 	return v
 }

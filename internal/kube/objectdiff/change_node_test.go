@@ -5,12 +5,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 func TestOnlyANodesStatusIsRoutine(t *testing.T) {
-	codec, err := kube.NewCodec()
+	codec, err := typed.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}

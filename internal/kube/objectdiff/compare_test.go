@@ -16,8 +16,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 func born() time.Time { return time.Date(2026, 2, 3, 4, 5, 6, 0, time.UTC) }
@@ -40,7 +40,7 @@ func object(key, value string, revision int64) objectdiff.Entry {
 
 func deployment(t *testing.T, generation int64, images ...string) objectdiff.Entry {
 	t.Helper()
-	c, err := kube.NewCodec()
+	c, err := typed.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}

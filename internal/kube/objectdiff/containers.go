@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // PodPrefix is the prefix of all Pod keys.
@@ -62,7 +63,7 @@ func podPlacement(o Entry) (uid, node string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	node, runs, err := kube.PodNode(o.Value)
+	node, runs, err := typed.PodNode(o.Value)
 	if !runs || meta.Annotations["kubernetes.io/config.mirror"] != "" {
 		node = ""
 	}

@@ -1,5 +1,5 @@
 // Package agentsetup defines the files of an agent that `salvor protect` installs, and inspects them
-// on this host or in a managed cluster. It writes nothing.
+// on this host. It writes nothing.
 package agentsetup
 
 import (

@@ -10,10 +10,10 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/fielddiff"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Action is what happened to an object or a field.
@@ -35,7 +35,7 @@ type Change struct {
 	// At is when it happened. The time of a deletion is approximate.
 	At     time.Time    `json:"at"`
 	Action Action       `json:"action"`
-	Object recreate.Ref `json:"object"`
+	Object worklist.Ref `json:"object"`
 	// User is from an audit log, and Manager is the field manager. Each is absent if it is unknown.
 	User    string `json:"user,omitempty"`
 	Manager string `json:"manager,omitempty"`
@@ -112,12 +112,12 @@ func interpret(w Write, decrypt Decrypt, merged bool, ignored ...string) (Change
 
 func newChange(w Write) (Change, bool) {
 	place, isObject := kube.Split(w.Key)
-	r, known := api.ByPath(place.Resource)
+	r, known := kube.ResourceAt(place.Resource)
 	if !known {
 		r.Name = place.Resource
 	}
 	c := Change{At: w.At, Action: Changed,
-		Object: recreate.Ref{Group: r.Group, Resource: r.Name, Kind: cmp.Or(r.Kind, r.Name), Namespace: place.Namespace, Name: place.Name}}
+		Object: worklist.Ref{Group: r.Group, Resource: r.Name, Kind: cmp.Or(r.Kind, r.Name), Namespace: place.Namespace, Name: place.Name}}
 	switch {
 	case len(w.After) == 0:
 		c.Action = Deleted

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 	"github.com/salvor-project/salvor/internal/repair/deletions"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 func TestTrackerDropsFailedRequests(t *testing.T) {
@@ -36,7 +36,7 @@ func TestSetUsers(t *testing.T) {
 	noon := time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
 	at := func(seconds float64) time.Time { return noon.Add(time.Duration(seconds * float64(time.Second))) }
 	change := func(seconds float64, action Action) Change {
-		return Change{At: at(seconds), Action: action, exact: action != Deleted, Object: recreate.Ref{Resource: "secrets", Namespace: "shop", Name: "db"}}
+		return Change{At: at(seconds), Action: action, exact: action != Deleted, Object: worklist.Ref{Resource: "secrets", Namespace: "shop", Name: "db"}}
 	}
 	request := func(seconds float64, user, name string, writes bool) deletions.Request {
 		return deletions.Request{At: at(seconds), User: user, Resource: "secrets", Namespace: "shop", Name: name, Writes: writes}

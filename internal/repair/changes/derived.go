@@ -7,12 +7,13 @@ import (
 
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
 // essence returns the fields of an object that users set. It does not modify body.
-func essence(r recreate.Ref, body map[string]any) map[string]any {
+func essence(r worklist.Ref, body map[string]any) map[string]any {
 	out := recreate.Object{Body: body}.Clone().Body
 	delete(out, "status")
 	delete(out, "apiVersion")
@@ -57,12 +58,12 @@ func dropConditionTaints(spec map[string]any) {
 }
 
 // isDerivedKind reports whether only controllers write a resource, or nearly so. It decides if the content is unknown.
-func isDerivedKind(r recreate.Ref) bool {
+func isDerivedKind(r worklist.Ref) bool {
 	return slices.Contains([]string{"pods", "replicasets", "controllerrevisions", "endpointslices", "endpoints"}, r.Resource) || isNetworkState(r)
 }
 
 // isNetworkState reports whether r is a CNI plugin's record of addresses or pods.
-func isNetworkState(r recreate.Ref) bool {
+func isNetworkState(r worklist.Ref) bool {
 	return slices.Contains([]string{"ipamblocks", "ipamhandles", "blockaffinities", "ciliumendpoints", "ciliumendpointslices", "ciliumidentities", "ciliumnodes"}, r.Resource)
 }
 

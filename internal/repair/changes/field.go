@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/kube/fielddiff"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Field is a changed field, in a form that is safe to show.
@@ -33,7 +33,7 @@ func (c *Change) Describe() {
 }
 
 // describe compares two versions of an object at some paths.
-func describe(r recreate.Ref, before, after map[string]any, paths []fielddiff.Path) (all []Field) {
+func describe(r worklist.Ref, before, after map[string]any, paths []fielddiff.Path) (all []Field) {
 	before, after = essence(r, before), essence(r, after)
 	shownBefore, shownAfter := objectdiff.Concealed(before), objectdiff.Concealed(after)
 	for _, p := range paths {

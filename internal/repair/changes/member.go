@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // Reach is how far back a member's records go.
@@ -179,7 +180,7 @@ func ignoreCompacted(err error) error {
 func (r *memberReader) advance(key string, value []byte) {
 	var at time.Time
 	if strings.HasPrefix(key, kube.Root+"leases/kube-system/") {
-		lease, _ := kube.ReadLease(value) // an unreadable value has no time
+		lease, _ := typed.ReadLease(value) // an unreadable value has no time
 		at = lease.Renewed
 	} else if isTracked(key) && !isDerived(key, value) {
 		o, _ := kube.Decode(key, value)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/repair/deletions"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Merge combines two sources that overlap. Each has its changes in the order of the writes, and so has the result.
@@ -88,7 +89,7 @@ func Arrange(all []Change) {
 }
 
 func group(all []Change) {
-	first, members := 0, map[recreate.Need]bool{}
+	first, members := 0, map[worklist.Need]bool{}
 	deletedNamespaces := map[string]int{}
 	join := func(i, first int) {
 		all[first].Group = cmp.Or(all[first].Group, groupPrefix+all[first].ID)
@@ -107,7 +108,7 @@ func group(all []Change) {
 		if i > 0 && c.continues(all[first], all[i-1]) && !members[c.Object.ID()] {
 			join(i, first)
 		} else {
-			first, members = i, map[recreate.Need]bool{}
+			first, members = i, map[worklist.Need]bool{}
 		}
 		members[c.Object.ID()] = true
 	}

@@ -8,13 +8,14 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/fielddiff"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Conflict is a later edit that stands in the way of an undo.
 type Conflict struct {
 	// Change is the ID of the change to undo.
 	Change string       `json:"change"`
-	Object recreate.Ref `json:"object"`
+	Object worklist.Ref `json:"object"`
 	Why    i18n.Text    `json:"why"`
 	// Fields have the current value as Old, and the one from before the change as New.
 	Fields []Field `json:"fields,omitempty"`
@@ -62,7 +63,7 @@ func Revert(live map[string]any, history []Change, chosen func(Change) bool, ove
 }
 
 // Differences compares what users set in two versions of an object.
-func Differences(r recreate.Ref, from, to map[string]any) []Field {
+func Differences(r worklist.Ref, from, to map[string]any) []Field {
 	return describe(r, from, to, pathsOf(fielddiff.Diff(essence(r, from), essence(r, to))))
 }
 
@@ -74,7 +75,7 @@ func pathsOf(fields []fielddiff.Field) (paths []fielddiff.Path) {
 }
 
 // takeOver returns the live object with the content of a deleted one of the same name.
-func takeOver(r recreate.Ref, live, former map[string]any) map[string]any {
+func takeOver(r worklist.Ref, live, former map[string]any) map[string]any {
 	out := live
 	for _, f := range fielddiff.Diff(essence(r, live), essence(r, recreate.KeepAllocated(r, former, live))) {
 		out, _ = f.Set(out)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // Mark is a revision whose time is known from a timestamp in the value that it wrote.
@@ -103,7 +104,7 @@ func (p *Page) recordWriteTime(x etcd.Change) {
 }
 
 func renewedAt(x etcd.Change) time.Time {
-	l, err := kube.ReadLease(x.Value)
+	l, err := typed.ReadLease(x.Value)
 	if err != nil {
 		return time.Time{}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 )
 
 // upgradedTo134 returns a node that kubeadm has upgraded, and its kubelet's earlier files.
@@ -29,13 +30,13 @@ func upgradedTo134(t *testing.T) (n *testNode, before map[string][]byte) {
 }
 
 // revertKubelet writes the files that a downgrade to 1.33 proposes.
-func (n *testNode) revertKubelet(installed string, backup map[string][]byte) Proposal {
+func (n *testNode) revertKubelet(installed string, backup map[string][]byte) hostfiles.Downgrade {
 	d := &draft{host: n.host, setup: Setup{Version: "1.33.4", Taken: n.taken}, earlier: backup}
 	d.revertKubelet(installed)
 	for _, f := range d.Files {
 		n.write(f.Path, string(f.Data))
 	}
-	return d.Proposal
+	return d.Downgrade
 }
 
 func TestDowngradeFrom134GivesTheFilesOf133(t *testing.T) {

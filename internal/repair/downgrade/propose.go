@@ -26,25 +26,9 @@ const (
 	kubelet = "kubelet"
 )
 
-// Proposal is what has to change on one host.
-type Proposal struct {
-	Host string `json:"host"`
-	// Edits describes the changes without secrets. Their digests are those of the contents.
-	Edits []cluster.FileEdit `json:"edits,omitempty"`
-	// Files has the new contents.
-	Files []bundle.File `json:"files,omitempty"`
-	// Restart names the programs that read them.
-	Restart []string `json:"restart,omitempty"`
-	// Images has each of the backup's images. Those that the new manifests use have a For.
-	Images []cluster.Image `json:"images,omitempty"`
-	// Began is a time before any upgraded component can have started here. It is zero if nothing was upgraded.
-	Began    time.Time   `json:"began,omitzero"`
-	Warnings []i18n.Text `json:"warnings,omitempty"`
-}
-
-// draft is a Proposal while it is being made.
+// draft is a downgrade while it is being made.
 type draft struct {
-	Proposal
+	hostfiles.Downgrade
 	host  setup.Host
 	setup Setup
 	// earlier has the host's files in the backup.
@@ -53,23 +37,23 @@ type draft struct {
 
 // Propose returns the changes that give the local host the setup of a backup. A control plane node that
 // the upgrade has not touched keeps its files. It changes nothing.
-func Propose(ctx context.Context, h setup.Host, s Setup) (Proposal, error) {
-	d := &draft{Proposal: Proposal{Host: h.Name}, host: h, setup: s, earlier: s.Files[h.Name]}
+func Propose(ctx context.Context, h setup.Host, s Setup) (hostfiles.Downgrade, error) {
+	d := &draft{Downgrade: hostfiles.Downgrade{Host: h.Name}, host: h, setup: s, earlier: s.Files[h.Name]}
 	manifests := h.Config.Manifests(h.Name)
 	if len(manifests) == 0 {
 		d.revertKubelet(h.KubernetesVersions(ctx)[kubelet])
-		return d.Proposal, nil
+		return d.Downgrade, nil
 	}
 	if d.Began = d.firstChange(manifests); d.Began.IsZero() {
-		return d.Proposal, nil
+		return d.Downgrade, nil
 	}
 	for _, program := range slices.Sorted(maps.Keys(manifests)) {
 		if err := d.revertManifest(program, manifests[program]); err != nil {
-			return Proposal{}, i18n.Errorf("%s: %w", manifests[program], err)
+			return hostfiles.Downgrade{}, i18n.Errorf("%s: %w", manifests[program], err)
 		}
 	}
 	d.revertKubelet(h.KubernetesVersions(ctx)[kubelet])
-	return d.Proposal, nil
+	return d.Downgrade, nil
 }
 
 // current returns a file as it is now. A manifest may be disabled.
@@ -146,7 +130,7 @@ func modified(path string) time.Time {
 }
 
 // WithImages adds which of the backup's images the container runtime has.
-func (p Proposal) WithImages(ctx context.Context, n cluster.Node, s Setup) (Proposal, error) {
+func WithImages(ctx context.Context, p hostfiles.Downgrade, n cluster.Node, s Setup) (hostfiles.Downgrade, error) {
 	runtime, err := cri.Dial(ctx, node.RuntimeSocket(n))
 	if err != nil {
 		return p, err

@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
@@ -98,16 +99,16 @@ func (n *testNode) setup() (Setup, error) {
 	return SetupOf(n.host.Config, bundle.Bundle{Hosts: append(n.others, n.backup)}, n.taken)
 }
 
-func (n *testNode) propose() (Proposal, error) {
+func (n *testNode) propose() (hostfiles.Downgrade, error) {
 	s, err := n.setup()
 	if err != nil {
-		return Proposal{}, err
+		return hostfiles.Downgrade{}, err
 	}
 	return Propose(n.Context(), n.host, s)
 }
 
 // want checks which files a proposal writes.
-func (n *testNode) want(paths ...string) Proposal {
+func (n *testNode) want(paths ...string) hostfiles.Downgrade {
 	n.Helper()
 	p, err := n.propose()
 	var got []string

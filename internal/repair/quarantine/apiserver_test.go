@@ -156,7 +156,10 @@ func testControllersAreHeld(t *testing.T, v apiserver.Version) {
 		t.Errorf("got incomplete %t and policies %v, want a complete quarantine with policies from 1.30 on", p.Incomplete, p.Policies)
 	}
 	for _, w := range p.Policies {
-		wait.For(t, w.Name(), func() bool { enforced, _ := Enforced(t.Context(), c.admin, w); return enforced })
+		wait.For(t, w.Name(), func() bool {
+			enforced, _ := c.admin.EnforcesQuarantine(t.Context(), w.Name(), string(w))
+			return enforced
+		})
 	}
 	expect(true)
 	c.expectHelmJobs(len(p.Policies) > 0)

@@ -34,7 +34,7 @@ func TestStoppedServersAreNotCordoned(t *testing.T) {
 	for _, name := range []string{"server", "agent"} {
 		in.Nodes = append(in.Nodes, inventory.Node{Meta: inventory.Meta{Ref: edit.Ref{Name: name}}})
 	}
-	if got := unreachableNodes(t.Context(), in, Present{Embedded: []string{"server"}}); !slices.Equal(got, []string{"agent"}) {
+	if got := UnreachableNodes(t.Context(), in, Present{Embedded: []string{"server"}}); !slices.Equal(got, []string{"agent"}) {
 		t.Errorf("got %v, want only the agent", got)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
@@ -110,7 +110,7 @@ func release(m inventory.FullObject, keepChanges bool) (edit.Edit, error) {
 	if len(e.Fields) > 0 && slices.Equal(e.Fields[0].Path, []string{"subjects"}) {
 		e.Fields[0] = restoreSubjects(e.Fields[0], edit.List(m.Object, "subjects"))
 	}
-	e.Fields = append(e.Fields, edit.ReverseFields(marks(labeledWave(m), annotation(m, annotationUndo), annotation(m, client.QuarantineSince)))...)
+	e.Fields = append(e.Fields, edit.ReverseFields(marks(labeledWave(m), annotation(m, annotationUndo), annotation(m, kube.QuarantineSince)))...)
 	for i := range e.Fields { // a scheduled pod cannot be gated again
 		e.Fields[i].Forced = m.Resource == "pods"
 	}

@@ -1,6 +1,7 @@
 package quarantine
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 )
 
 // gatePods gates the pods in the restored data that a kubelet would start but should not. An admission
@@ -114,4 +116,21 @@ func (p *proposer) removeStrandedPods() {
 				"Its node is fenced, so it is recreated on another node.")})
 		}
 	}
+}
+
+// UnreachableNodes probes the kubelets of the nodes that were not queried, and returns the nodes that do not respond.
+func UnreachableNodes(ctx context.Context, in *inventory.Inventory, present Present) (names []string) {
+	unasked := map[string]string{}
+	for _, n := range in.Nodes {
+		if _, asked := present.Running[n.Name]; !asked && !slices.Contains(present.Embedded, n.Name) {
+			unasked[n.Name] = n.Kubelet
+		}
+	}
+	accepts := nodehealth.Probe(ctx, unasked)
+	for name := range unasked {
+		if !accepts[name] {
+			names = append(names, name)
+		}
+	}
+	return names
 }

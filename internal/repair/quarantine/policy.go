@@ -1,17 +1,15 @@
 package quarantine
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
@@ -22,7 +20,7 @@ const admission = "admissionregistration.k8s.io"
 const (
 	annotationCase = inventory.QuarantineLabel + "/case"
 	annotationHeld = inventory.QuarantineLabel + "/held"
-	annotationUndo = client.QuarantineUndo
+	annotationUndo = kube.QuarantineUndo
 )
 
 // sharedIdentity is the user name of all controllers without --use-service-account-credentials.
@@ -155,15 +153,4 @@ func (b admissionPolicy) edits() []edit.Edit {
 // HoldEvictions returns the edits that stop Kubernetes from evicting pods from nodes that are down.
 func HoldEvictions(caseName string, now time.Time) []edit.Edit {
 	return admissionPolicy{wave: Evictions, caseName: caseName, now: now, restoredUntil: now}.edits()
-}
-
-// Enforced reports whether an API server enforces a wave's policy. As a probe, the policy denies
-// every dry run for an object with the policy's own name.
-func Enforced(ctx context.Context, c *client.Client, w Wave) (bool, error) {
-	_, _, err := c.Create(ctx, "/api/v1/namespaces/kube-system/configmaps", edit.Object{"metadata": edit.Object{"name": w.Name()}}, client.WriteOptions{Manager: "salvor", Dry: true})
-	// The policy keeps the short form of the command, so that every version recognizes it.
-	if client.HasStatus(err, http.StatusForbidden) && strings.Contains(err.Error(), "salvor quarantine lift "+string(w)) {
-		return true, nil
-	}
-	return false, err
 }

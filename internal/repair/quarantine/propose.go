@@ -10,7 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 	"github.com/salvor-project/salvor/internal/repair/rotate"
@@ -138,7 +137,7 @@ func (p *proposer) change(w Wave, r edit.Ref, why i18n.Text, fields ...edit.Fiel
 // marks returns the label and the annotations of an object in quarantine. undoJSON reverses its edit.
 func marks(w Wave, undoJSON, since string) []edit.Field {
 	return []edit.Field{edit.Set(nil, w, "metadata", "labels", inventory.QuarantineLabel), edit.Set(nil, undoJSON, "metadata", "annotations", annotationUndo),
-		edit.Set(nil, since, "metadata", "annotations", client.QuarantineSince)}
+		edit.Set(nil, since, "metadata", "annotations", kube.QuarantineSince)}
 }
 
 // HasPolicies reports whether a cluster enforces ValidatingAdmissionPolicies (Kubernetes 1.30 and

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/kube/inventory/ingest"
 )
 
 const (
@@ -87,7 +88,7 @@ func present() Present {
 func (s store) inventory() *inventory.Inventory {
 	in := inventory.New()
 	for _, key := range slices.Sorted(maps.Keys(s)) {
-		in.Add(key, s[key])
+		ingest.Add(in, key, s[key])
 	}
 	return in
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cron"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
@@ -62,7 +62,7 @@ func StatusOf(in *inventory.Inventory, now time.Time) Status {
 			} else {
 				h.Objects = append(h.Objects, m.String())
 			}
-			if since := client.QuarantinedSince(m.Object); s.Since.IsZero() || since.Before(s.Since) {
+			if since := kube.QuarantinedSince(m.Object); s.Since.IsZero() || since.Before(s.Since) {
 				s.Since = since
 			}
 		}

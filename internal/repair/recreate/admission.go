@@ -9,18 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
-
-const admissionGroup = "admissionregistration.k8s.io"
-
-// IsWorkload reports whether r is a pod, or a built-in kind that creates pods.
-func (r Ref) IsWorkload() bool { return r.hasReplicas() || r.isJob() || r.is("/Pod", "apps/DaemonSet") }
-
-// IsQuota reports whether r is a ResourceQuota.
-func (r Ref) IsQuota() bool { return r.is("/ResourceQuota") }
-
-// IsAdmission reports whether r is a webhook configuration, an admission policy or a binding of one.
-func (r Ref) IsAdmission() bool { return r.Group == admissionGroup }
 
 // AdmitsPods reports whether o is a webhook configuration or an admission policy that sees new pods.
 func AdmitsPods(o Object) bool {
@@ -40,13 +30,13 @@ func AdmitsPods(o Object) bool {
 }
 
 // CalledServices returns the Services behind a webhook configuration or an APIService.
-func CalledServices(o Object) (all []Need) {
+func CalledServices(o Object) (all []worklist.Need) {
 	add := func(service map[string]any) {
 		if service != nil {
-			all = append(all, Need{"", "Service", edit.Text(service, "namespace"), edit.Text(service, "name")})
+			all = append(all, worklist.Need{Group: "", Kind: "Service", Namespace: edit.Text(service, "namespace"), Name: edit.Text(service, "name")})
 		}
 	}
-	if o.is("apiregistration.k8s.io/APIService") {
+	if o.Is("apiregistration.k8s.io/APIService") {
 		add(edit.Map(o.Body, "spec", "service"))
 	} else if o.IsAdmission() {
 		for _, hook := range edit.List(o.Body, "webhooks") {
@@ -66,7 +56,7 @@ func (a *API) WebhookAdvice(ctx context.Context, message string) i18n.Text {
 	name, _, _ := strings.Cut(rest, `"`)
 	for _, resource := range []string{"mutatingwebhookconfigurations", "validatingwebhookconfigurations"} {
 		all, _ := a.webhooks.get(resource, func() ([]map[string]any, error) { // a failure only costs the advice
-			all, err := a.List(ctx, Ref{Group: admissionGroup, Version: "v1", Resource: resource}.Collection())
+			all, err := a.List(ctx, worklist.Ref{Group: worklist.AdmissionGroup, Version: "v1", Resource: resource}.Collection())
 			return all, ignoreForbidden(err)
 		})
 		for _, o := range all {

@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // API is an API server client with a discovery cache. It is safe for concurrent use.
@@ -33,10 +34,10 @@ func (a *API) versions(ctx context.Context, group string) ([]string, error) {
 
 // locate completes a reference with the preferred version that serves its kind. It returns false if
 // there is none.
-func (a *API) locate(ctx context.Context, n Need) (Ref, bool, error) {
+func (a *API) locate(ctx context.Context, n worklist.Need) (worklist.Ref, bool, error) {
 	versions, err := a.versions(ctx, n.Group)
 	for _, v := range versions {
-		r := n.ref()
+		r := n.Ref()
 		_, r.Version = kube.SplitAPIVersion(v)
 		if s, served, err := a.find(ctx, r); err != nil || served {
 			if r.Resource = s.Name; !s.Namespaced {
@@ -45,11 +46,11 @@ func (a *API) locate(ctx context.Context, n Need) (Ref, bool, error) {
 			return r, served, err
 		}
 	}
-	return n.ref(), false, err
+	return n.Ref(), false, err
 }
 
 // find returns the resource of a kind in a group version, or false if it is not served.
-func (a *API) find(ctx context.Context, r Ref) (client.Served, bool, error) {
+func (a *API) find(ctx context.Context, r worklist.Ref) (client.Served, bool, error) {
 	all, err := a.served.get(r.Root(), func() ([]client.Served, error) { return a.Served(ctx, r.Root()) })
 	if err != nil {
 		return client.Served{}, false, err
@@ -62,12 +63,12 @@ func (a *API) find(ctx context.Context, r Ref) (client.Served, bool, error) {
 }
 
 // Live returns the current object with r's name, or false if there is none.
-func (a *API) Live(ctx context.Context, r Ref) (map[string]any, bool, error) {
+func (a *API) Live(ctx context.Context, r worklist.Ref) (map[string]any, bool, error) {
 	return a.Object(ctx, r.Path())
 }
 
 // UID returns the UID of an owner from Link, or false if it does not exist or is being deleted.
-func (a *API) UID(ctx context.Context, r Ref) (string, bool, error) {
+func (a *API) UID(ctx context.Context, r worklist.Ref) (string, bool, error) {
 	s, served, err := a.find(ctx, r)
 	if err != nil || !served {
 		return "", false, err
@@ -112,7 +113,7 @@ func Terminating(o map[string]any) bool { return edit.Get(o, "metadata", "deleti
 
 // ForReplace returns a copy of body that can replace the live object. It takes the live object's
 // UID, resourceVersion and finalizers, and the immutable fields that were allocated to it.
-func ForReplace(r Ref, body, live map[string]any) map[string]any {
+func ForReplace(r worklist.Ref, body, live map[string]any) map[string]any {
 	out := copyOf(body)
 	m := edit.Map(out, "metadata")
 	delete(m, "managedFields") // the live object keeps its own
@@ -120,7 +121,7 @@ func ForReplace(r Ref, body, live map[string]any) map[string]any {
 	if f := edit.Get(live, "metadata", "finalizers"); f != nil {
 		m["finalizers"] = f
 	}
-	if r.is("batch/Job") {
+	if r.Is("batch/Job") {
 		keepJobFields(out, live)
 	}
 	if isAccountToken(Object{Ref: r, Body: live}) {
@@ -147,14 +148,14 @@ func Established(crd map[string]any) bool {
 
 // Contents returns the names of a few objects that would be deleted along with a namespace or CRD.
 // It ignores the objects that the control plane creates automatically.
-func (a *API) Contents(ctx context.Context, r Ref, live map[string]any) ([]string, error) {
+func (a *API) Contents(ctx context.Context, r worklist.Ref, live map[string]any) ([]string, error) {
 	switch {
-	case r.is("/Namespace"):
+	case r.Is("/Namespace"):
 		return a.namespaceContents(ctx, r.Name)
-	case r.is("apiextensions.k8s.io/CustomResourceDefinition"):
+	case r.Is("apiextensions.k8s.io/CustomResourceDefinition"):
 		for _, v := range edit.List(live, "spec", "versions") {
 			if is, _ := edit.Get(v, "served").(bool); is {
-				of := Ref{Group: edit.Text(live, "spec", "group"), Version: edit.Text(v, "name"), Resource: edit.Text(live, "spec", "names", "plural"), Kind: edit.Text(live, "spec", "names", "kind")}
+				of := worklist.Ref{Group: edit.Text(live, "spec", "group"), Version: edit.Text(v, "name"), Resource: edit.Text(live, "spec", "names", "plural"), Kind: edit.Text(live, "spec", "names", "kind")}
 				return a.sample(ctx, of)
 			}
 		}
@@ -177,7 +178,7 @@ func (a *API) namespaceContents(ctx context.Context, name string) ([]string, err
 			if !s.Namespaced || strings.Contains(s.Name, "/") || !slices.Contains(s.Verbs, "list") {
 				continue
 			}
-			held, err := a.sample(ctx, Ref{Group: group, Version: version, Resource: s.Name, Kind: s.Kind, Namespace: name})
+			held, err := a.sample(ctx, worklist.Ref{Group: group, Version: version, Resource: s.Name, Kind: s.Kind, Namespace: name})
 			if err != nil || len(held) > 0 {
 				return held, err
 			}
@@ -187,7 +188,7 @@ func (a *API) namespaceContents(ctx context.Context, name string) ([]string, err
 }
 
 // sample returns the names of up to three objects in a collection that are not created automatically.
-func (a *API) sample(ctx context.Context, r Ref) ([]string, error) {
+func (a *API) sample(ctx context.Context, r worklist.Ref) ([]string, error) {
 	all, err := a.Metadata(ctx, r.Collection()) // list everything: the relevant objects may come last
 	if err != nil {
 		return nil, err

@@ -1,6 +1,10 @@
 package recreate
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
+)
 
 // Calico's API server serves the custom resources of CalicoStorage a second time, in CalicoAPI. A backup
 // through the API therefore has each object twice.
@@ -11,6 +15,6 @@ const (
 
 // isGeneratedProfile reports whether r is a Profile that Calico computes, for example from a namespace
 // or a service account. It cannot be created.
-func isGeneratedProfile(r Ref) bool {
-	return r.is(CalicoAPI+"/Profile") && (strings.HasPrefix(r.Name, "kns.") || strings.HasPrefix(r.Name, "ksa.") || r.Name == "projectcalico-default-allow")
+func isGeneratedProfile(r worklist.Ref) bool {
+	return r.Is(CalicoAPI+"/Profile") && (strings.HasPrefix(r.Name, "kns.") || strings.HasPrefix(r.Name, "ksa.") || r.Name == "projectcalico-default-allow")
 }

@@ -8,33 +8,28 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
-// IsClaim reports whether r is a PersistentVolumeClaim.
-func (r Ref) IsClaim() bool { return r.is("/PersistentVolumeClaim") }
-
-// IsVolume reports whether r is a PersistentVolume.
-func (r Ref) IsVolume() bool { return r.is("/PersistentVolume") }
-
 // ClaimOf returns the PVC that a PersistentVolume is bound to or reserved for, if any.
-func ClaimOf(volume map[string]any) (Ref, bool) {
+func ClaimOf(volume map[string]any) (worklist.Ref, bool) {
 	ref := edit.Map(volume, "spec", "claimRef")
-	return Ref{Version: "v1", Resource: "persistentvolumeclaims", Kind: "PersistentVolumeClaim",
+	return worklist.Ref{Version: "v1", Resource: "persistentvolumeclaims", Kind: "PersistentVolumeClaim",
 		Namespace: edit.Text(ref, "namespace"), Name: edit.Text(ref, "name")}, ref != nil
 }
 
 // ClassOf returns a PVC's StorageClass. It returns the zero Ref if there is none, and for other objects.
-func ClassOf(o Object) Ref {
+func ClassOf(o Object) worklist.Ref {
 	name := edit.Text(o.Body, "spec", "storageClassName")
 	if !o.IsClaim() || name == "" {
-		return Ref{}
+		return worklist.Ref{}
 	}
-	return Ref{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses", Kind: "StorageClass", Name: name}
+	return worklist.Ref{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses", Kind: "StorageClass", Name: name}
 }
 
 // mayGetSourceDirectory reports whether a copy's new volume comes from a class in the target that reuses directories.
 func (t *dryRun) mayGetSourceDirectory(ctx context.Context, o Object) (bool, error) {
-	if t.Mode != Copy || o.Hold == "" || o.SourceClass.Name == "" {
+	if t.Mode != worklist.Copy || o.Hold == "" || o.SourceClass.Name == "" {
 		return false, nil
 	}
 	live, _, err := t.Live(ctx, o.SourceClass)
@@ -42,7 +37,7 @@ func (t *dryRun) mayGetSourceDirectory(ctx context.Context, o Object) (bool, err
 }
 
 // IsAvailableTo reports whether a live PersistentVolume, which may be nil, can be bound to a PVC.
-func IsAvailableTo(volume map[string]any, claim Ref) bool {
+func IsAvailableTo(volume map[string]any, claim worklist.Ref) bool {
 	if volume == nil || Terminating(volume) {
 		return false
 	}
@@ -50,16 +45,8 @@ func IsAvailableTo(volume map[string]any, claim Ref) bool {
 	return !isReserved || owner.ID() == claim.ID()
 }
 
-// Rebinding moves an existing PVC to another volume.
-type Rebinding struct {
-	Claim Ref `json:"claim"`
-	// From is the PVC as it is now, and To the PVC that replaces it.
-	From map[string]any `json:"from"`
-	To   map[string]any `json:"to"`
-}
-
 // formerVolume returns a PVC's volume if it is live, and whether the PVC can have it back.
-func (t *dryRun) formerVolume(ctx context.Context, claim, volume Ref) (live map[string]any, usable bool, err error) {
+func (t *dryRun) formerVolume(ctx context.Context, claim, volume worklist.Ref) (live map[string]any, usable bool, err error) {
 	live, there, err := t.Live(ctx, volume)
 	if !there {
 		return nil, t.coming[volume.ID()], err
@@ -70,7 +57,7 @@ func (t *dryRun) formerVolume(ctx context.Context, claim, volume Ref) (live map[
 // checkClaimVolume decides which volume a missing PVC gets, or returns why it is skipped. It gets an
 // empty one only in a copy, or if it was requested by name.
 func (t *dryRun) checkClaimVolume(ctx context.Context, out *Tried, o Object) (Why, error) {
-	volume, bound := VolumeOf(o.Ref, o.Body)
+	volume, bound := worklist.VolumeOf(o.Ref, o.Body)
 	if !bound {
 		return "", nil
 	}
@@ -84,10 +71,10 @@ func (t *dryRun) checkClaimVolume(ctx context.Context, out *Tried, o Object) (Wh
 		out.Data = DataKept
 		isPrepared := edit.Text(live, "spec", "claimRef", "uid") == "" && edit.Text(live, "spec", "persistentVolumeReclaimPolicy") == "Retain"
 		if live != nil && !isPrepared {
-			out.related = append(out.related, Tried{Ref: volume, Change: Kept, Notes: []i18n.Text{i18n.New("undelete.note.kept",
+			out.related = append(out.related, Tried{Ref: volume, Change: worklist.Kept, Notes: []i18n.Text{i18n.New("undelete.note.kept",
 				"waits for its PVC again, and will no longer be deleted with it (Retain)")}})
 		}
-	case o.Hold != "" && t.Mode == Copy:
+	case o.Hold != "" && t.Mode == worklist.Copy:
 		t.requestNewVolume(out, o)
 	case o.Hold != "":
 		return WhyHeld, nil
@@ -111,18 +98,18 @@ func (t *dryRun) requestNewVolume(out *Tried, o Object) {
 	dropAnnotations(edit.Map(out.Body, "metadata"), "volume.kubernetes.io/storage-provisioner", "volume.beta.kubernetes.io/storage-provisioner")
 	out.Data = DataEmpty
 	if t.coming[o.Snapshot] {
-		setField(out.Body, edit.Object{"apiGroup": snapshotGroup, "kind": o.Snapshot.Kind, "name": o.Snapshot.Name}, "spec", "dataSource")
+		setField(out.Body, edit.Object{"apiGroup": worklist.SnapshotGroup, "kind": o.Snapshot.Kind, "name": o.Snapshot.Name}, "spec", "dataSource")
 		out.Data, out.Detail = DataSnapshot, o.Snapshot.Name
 	}
 }
 
 // tryRebind determines what would happen to a PVC that exists, but not on its former volume.
-func (t *dryRun) tryRebind(ctx context.Context, o Object, volume Ref, live map[string]any) (Tried, error) {
+func (t *dryRun) tryRebind(ctx context.Context, o Object, volume worklist.Ref, live map[string]any) (Tried, error) {
 	_, usable, err := t.formerVolume(ctx, o.Ref, volume)
 	switch {
 	case err != nil:
 		return Tried{}, err
-	case o.Hold != "" && t.Mode == Copy:
+	case o.Hold != "" && t.Mode == worklist.Copy:
 		return skipped(WhyTarget, ""), nil
 	case !usable:
 		return skipped(WhyOtherVolume, volume.Name), nil
@@ -136,7 +123,7 @@ func (t *dryRun) tryRebind(ctx context.Context, o Object, volume Ref, live map[s
 	wanted := copyOf(live) // its current labels and owners still apply
 	wanted["spec"] = o.Body["spec"]
 	_, _, err = t.Create(ctx, o.Collection(), wanted, client.WriteOptions{Manager: t.Manager, Dry: true})
-	return interpretRebind(Tried{Change: Rebound, Data: DataKept, Rebinding: &Rebinding{o.Ref, live, wanted}}, err)
+	return interpretRebind(Tried{Change: worklist.Rebound, Data: DataKept, Rebinding: &worklist.Rebinding{Claim: o.Ref, From: live, To: wanted}}, err)
 }
 
 // interpretRebind evaluates the dry run of a PVC while the one that it replaces still exists.
@@ -153,8 +140,8 @@ func interpretRebind(out Tried, err error) (Tried, error) {
 
 // PodsUsing returns the pods that keep a PVC from being deleted. unmanaged is set if one of them
 // would not be recreated.
-func (a *API) PodsUsing(ctx context.Context, claim Ref) (pods []Object, unmanaged i18n.Text, err error) {
-	r := Ref{Version: "v1", Resource: "pods", Kind: "Pod", Namespace: claim.Namespace}
+func (a *API) PodsUsing(ctx context.Context, claim worklist.Ref) (pods []Object, unmanaged i18n.Text, err error) {
+	r := worklist.Ref{Version: "v1", Resource: "pods", Kind: "Pod", Namespace: claim.Namespace}
 	all, err := a.List(ctx, r.Collection())
 	for _, body := range all {
 		r.Name = edit.Text(body, "metadata", "name")

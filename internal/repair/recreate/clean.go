@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Clean removes the fields that the API server or a controller sets, including status, which its
@@ -20,15 +21,15 @@ func Clean(o Object) {
 	}
 	delete(o.Body, "status")
 	switch {
-	case o.is("/Namespace"):
+	case o.Is("/Namespace"):
 		delete(o.Body, "spec")
-	case o.is("/Pod"):
+	case o.Is("/Pod"):
 		drop(o.Body, "spec", "nodeName")
-	case o.is("batch/Job"):
+	case o.Is("batch/Job"):
 		cleanJob(o.Body)
-	case o.is("/PersistentVolumeClaim"):
+	case o.Is("/PersistentVolumeClaim"):
 		dropAnnotations(m, "pv.kubernetes.io/", "volume.kubernetes.io/selected-node")
-	case o.is("/PersistentVolume"):
+	case o.Is("/PersistentVolume"):
 		KeepVolume(o.Body)
 	}
 }
@@ -82,18 +83,18 @@ func Retain(volume map[string]any) bool {
 
 // UserFields returns a copy of an object without what the control plane writes. Comparing it shows
 // whether a user or another tool has changed the object.
-func UserFields(r Ref, body map[string]any) map[string]any {
+func UserFields(r worklist.Ref, body map[string]any) map[string]any {
 	o := Object{Ref: r, Body: copyOf(body)}
 	Clean(o)
 	m := edit.Map(o.Body, "metadata")
 	delete(m, "finalizers")
 	dropAnnotations(m, "deployment.kubernetes.io/", "pv.kubernetes.io/", "volume.kubernetes.io/", "volume.beta.kubernetes.io/", "deprecated.daemonset.template.generation")
 	switch {
-	case o.is("/PersistentVolumeClaim"):
+	case o.Is("/PersistentVolumeClaim"):
 		drop(o.Body, "spec", "volumeName") // set when it is bound
-	case o.is("/PersistentVolume"):
+	case o.Is("/PersistentVolume"):
 		drop(o.Body, "spec", "claimRef")
-	case o.is("/ServiceAccount"):
+	case o.Is("/ServiceAccount"):
 		delete(o.Body, "secrets")
 	case isAccountToken(o):
 		dropToken(o.Body)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Difference is one field that would change. For a Secret, it has only the lengths of the values.
@@ -19,25 +20,25 @@ type Difference struct {
 }
 
 // Differences compares two versions of an object, ignoring what the control plane writes.
-func Differences(r Ref, before, after map[string]any) []Difference {
+func Differences(r worklist.Ref, before, after map[string]any) []Difference {
 	return AllDifferences(r, forComparison(r, before), forComparison(r, after))
 }
 
 // AllDifferences is like Differences, but ignores no field.
-func AllDifferences(r Ref, before, after map[string]any) []Difference {
-	d := differ{secret: r.is("/Secret")}
+func AllDifferences(r worklist.Ref, before, after map[string]any) []Difference {
+	d := differ{secret: r.Is("/Secret")}
 	d.compare("", before, after)
 	return d.found
 }
 
 // forComparison returns a copy of an object in which an original and its restored copy are equal.
-func forComparison(r Ref, body map[string]any) map[string]any {
+func forComparison(r worklist.Ref, body map[string]any) map[string]any {
 	o := Object{Ref: r, Body: UserFields(r, body)}
 	adapt(o)
 	for _, w := range owners(o.Body, r.Namespace) {
 		delete(w.entry, "uid")
 	}
-	if o.is("batch/Job") && reflect.DeepEqual(edit.Get(o.Body, "metadata", "labels"), edit.Get(o.template(), "metadata", "labels")) {
+	if o.Is("batch/Job") && reflect.DeepEqual(edit.Get(o.Body, "metadata", "labels"), edit.Get(o.template(), "metadata", "labels")) {
 		drop(o.Body, "metadata", "labels") // they are the default
 	}
 	return o.Body

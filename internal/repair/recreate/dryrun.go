@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Conflict selects what to do if an object already exists with different content.
@@ -26,37 +27,18 @@ const (
 	Replace Conflict = "replace"
 )
 
-// Change is what is done with an object.
-type Change string
-
-// The kinds of change. Their values are stable.
-const (
-	Created  Change = "create"
-	Merged   Change = "merge"
-	Replaced Change = "replace"
-	// Kept means that a volume is retained and reserved for its recreated PVC.
-	Kept Change = "keep"
-	// Rebound means that an existing PVC is recreated on its former volume.
-	Rebound Change = "rebind"
-	// Edited means that some fields of an object are set, and Recreated that it is deleted and created again
-	// for that. Removed means that it is deleted.
-	Edited    Change = "edit"
-	Recreated Change = "recreate"
-	Removed   Change = "delete"
-)
-
 // Question is a request for a dry run. Objects are in creation order, and may be one of several
 // batches.
 type Question struct {
 	Objects []Object `json:"objects"`
 	// Coming are the objects to be created that Objects refer to, including those in other batches.
-	Coming []Ref `json:"coming"`
+	Coming []worklist.Ref `json:"coming"`
 	// Gone are the PVCs, as NAMESPACE/NAME, that do not get their volumes back.
 	Gone []string `json:"gone,omitempty"`
 	// Blocked are the objects of earlier batches that others need, and that cannot be created now.
-	Blocked  []Need   `json:"blocked,omitempty"`
-	Conflict Conflict `json:"conflict"`
-	Mode     Mode     `json:"mode,omitempty"`
+	Blocked  []worklist.Need `json:"blocked,omitempty"`
+	Conflict Conflict        `json:"conflict"`
+	Mode     worklist.Mode   `json:"mode,omitempty"`
 	// Rebind allows recreating a PVC that is not bound to its former volume.
 	Rebind bool `json:"rebind,omitempty"`
 	// Manager is the field manager name to write with.
@@ -65,11 +47,11 @@ type Question struct {
 
 // Tried is the result of the dry run for one object.
 type Tried struct {
-	Ref
+	worklist.Ref
 	// Change is empty if the object is skipped. Why and Detail then give the reason.
-	Change Change `json:"change,omitempty"`
-	Why    Why    `json:"why,omitempty"`
-	Detail string `json:"detail,omitempty"`
+	Change worklist.Change `json:"change,omitempty"`
+	Why    Why             `json:"why,omitempty"`
+	Detail string          `json:"detail,omitempty"`
 	// DetailText is Detail as a translatable message. It is absent if Detail is a name or comes
 	// from the API server.
 	DetailText i18n.Text `json:"detailText,omitzero"`
@@ -85,8 +67,8 @@ type Tried struct {
 	// Held is why the object is paused or left out.
 	Held Hazard `json:"held,omitempty"`
 	// Data is what a PVC will contain. Rebinding is set if its Change is Rebound.
-	Data      Data       `json:"data,omitempty"`
-	Rebinding *Rebinding `json:"rebinding,omitempty"`
+	Data      Data                `json:"data,omitempty"`
+	Rebinding *worklist.Rebinding `json:"rebinding,omitempty"`
 	// Invalid is the API server's objection to the content itself, which holds in any namespace.
 	Invalid string `json:"invalid,omitempty"`
 	// Advice says how to get past a rejection.
@@ -104,16 +86,16 @@ func (t Tried) ExplainDetail() i18n.Text { return i18n.Recorded(t.Detail, t.Deta
 // Answer is the result of a dry run.
 type Answer struct {
 	// System is the UID of the kube-system namespace, which identifies the cluster.
-	System  string   `json:"system"`
-	Tried   []Tried  `json:"tried"`
-	Gone    []string `json:"gone,omitempty"`
-	Blocked []Need   `json:"blocked,omitempty"`
+	System  string          `json:"system"`
+	Tried   []Tried         `json:"tried"`
+	Gone    []string        `json:"gone,omitempty"`
+	Blocked []worklist.Need `json:"blocked,omitempty"`
 }
 
 // Try performs a server-side dry run. Objects that the API server rejects are reported in the
 // Answer; an error means that a request failed.
 func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
-	t := dryRun{API: a, Question: q, coming: map[Need]bool{}}
+	t := dryRun{API: a, Question: q, coming: map[worklist.Need]bool{}}
 	t.allocated = sync.OnceValues(func() (map[string]bool, error) { return a.listAllocations(ctx) })
 	for _, r := range q.Coming {
 		t.coming[r.ID()] = true
@@ -148,10 +130,10 @@ func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
 type dryRun struct {
 	*API
 	Question
-	coming      map[Need]bool
+	coming      map[worklist.Need]bool
 	namespaces  cache[string, namespaceState]
-	absent      cache[Need, bool]
-	definitions cache[Ref, map[string]any]
+	absent      cache[worklist.Need, bool]
+	definitions cache[worklist.Ref, map[string]any]
 	releases    cache[Release, []string]
 	// allocated returns the cluster IPs and node ports that are in use.
 	allocated func() (map[string]bool, error)
@@ -159,7 +141,7 @@ type dryRun struct {
 
 // recordSkipped remembers an object that is not restored, for those that follow and need it.
 func (t *dryRun) recordSkipped(one Tried) {
-	isPrerequisite := one.is("/Namespace") || one.IsDefinition() || one.IsVolume() || one.IsClaim() || one.isSnapshot() || one.isSnapshotContent()
+	isPrerequisite := one.Is("/Namespace") || one.IsDefinition() || one.IsVolume() || one.IsClaim() || one.IsSnapshot() || one.IsSnapshotContent()
 	lacksData := slices.Contains([]Why{WhyVolumeGone, WhyNoVolume, WhyHeld, WhyRebind, WhyInUse, WhySameDirectory}, one.Why)
 	isAbsent := slices.Contains([]Why{WhyRefused, WhyTerminating, WhyUnreadable, WhyHeld, WhyNotServed, WhyNoContent}, one.Why)
 	switch {
@@ -172,8 +154,8 @@ func (t *dryRun) recordSkipped(one Tried) {
 }
 
 // cancel stops expecting an object. A PVC stays expected, so that it is not also reported as missing.
-func (t *dryRun) cancel(n Need) {
-	if !n.ref().IsClaim() {
+func (t *dryRun) cancel(n worklist.Need) {
+	if !n.Ref().IsClaim() {
 		delete(t.coming, n)
 	}
 }
@@ -234,7 +216,7 @@ func (t *dryRun) try(ctx context.Context, o Object) (Tried, error) {
 	case !known && isBoundSnapshot && !t.coming[content.ID()]:
 		return skipped(WhyNoContent, ""), nil
 	case !known && t.coming[o.Definition().ID()]:
-		return Tried{Change: Created, Body: o.Body, Notes: []i18n.Text{i18n.New("undelete.note.untried-kind",
+		return Tried{Change: worklist.Created, Body: o.Body, Notes: []i18n.Text{i18n.New("undelete.note.untried-kind",
 			"could not be tested with a dry run, because the CRD of %s must be restored first", o.Kind)}}, nil
 	case !known:
 		versions, err := t.versions(ctx, o.Group)
@@ -272,7 +254,7 @@ const standIn = "default"
 
 // tryCreate determines whether a missing object can be created, and adapts it to the volumes that are left.
 func (t *dryRun) tryCreate(ctx context.Context, o Object, state namespaceState) (Tried, error) {
-	out := Tried{Change: Created, Body: copyOf(o.Body)}
+	out := Tried{Change: worklist.Created, Body: copyOf(o.Body)}
 	namespace := o.Namespace
 	switch {
 	case state == terminating:
@@ -316,7 +298,7 @@ func (t *dryRun) tryCreate(ctx context.Context, o Object, state namespaceState) 
 		out.Notes = append(out.Notes, i18n.Textf("gets a new token: update the clients that have a copy of the old one"))
 	}
 	if isDefaultAccount(o) { // the control plane may create it first
-		out.Change = Merged
+		out.Change = worklist.Merged
 		return out, nil
 	}
 	return t.post(ctx, o, namespace, out)
@@ -330,7 +312,7 @@ const (
 	active
 )
 
-func (t *dryRun) stateOfNamespace(ctx context.Context, r Ref) (namespaceState, error) {
+func (t *dryRun) stateOfNamespace(ctx context.Context, r worklist.Ref) (namespaceState, error) {
 	if r.Namespace == "" {
 		return active, nil
 	}
@@ -346,8 +328,8 @@ func (t *dryRun) stateOfNamespace(ctx context.Context, r Ref) (namespaceState, e
 	})
 }
 
-func namespaceOf(r Ref) Ref {
-	return Ref{Version: "v1", Resource: "namespaces", Kind: "Namespace", Name: r.Namespace}
+func namespaceOf(r worklist.Ref) worklist.Ref {
+	return worklist.Ref{Version: "v1", Resource: "namespaces", Kind: "Namespace", Name: r.Namespace}
 }
 
 func (t *dryRun) goneClaimsFor(o Object) []string {
@@ -367,7 +349,7 @@ func (t *dryRun) goneClaimsFor(o Object) []string {
 // namespace is where the request is made: the object's own, or standIn.
 func (t *dryRun) post(ctx context.Context, o Object, namespace string, out Tried) (Tried, error) {
 	r := o.Ref
-	if r.is("/Service") {
+	if r.Is("/Service") {
 		if err := t.releaseTaken(&out); err != nil {
 			return out, err
 		}
@@ -441,9 +423,9 @@ func interpret(out Tried, err error, inOwnNamespace bool) (Tried, error) {
 }
 
 // ownerUIDLookup returns the UID lookup for a dry run. An owner that is yet to be created gets a placeholder.
-func (t *dryRun) ownerUIDLookup(ctx context.Context) func(Ref) (string, bool, error) {
-	return func(w Ref) (string, bool, error) {
-		if t.coming[w.ID()] || t.coming[Need{w.Group, w.Kind, "", w.Name}] {
+func (t *dryRun) ownerUIDLookup(ctx context.Context) func(worklist.Ref) (string, bool, error) {
+	return func(w worklist.Ref) (string, bool, error) {
+		if t.coming[w.ID()] || t.coming[worklist.Need{Group: w.Group, Kind: w.Kind, Namespace: "", Name: w.Name}] {
 			return "00000000-0000-0000-0000-000000000000", true, nil
 		}
 		return t.UID(ctx, w)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -64,7 +65,7 @@ func TestIntegrationTry(t *testing.T) {
 		}
 		o := parseObject(t, x.group, x.text)
 		o.Version, o.Resource = x.version, x.resource
-		a, err := NewAPI(c).Try(t.Context(), Question{Objects: []Object{o}, Coming: []Ref{o.Ref}, Conflict: Skip, Manager: "test"})
+		a, err := NewAPI(c).Try(t.Context(), Question{Objects: []Object{o}, Coming: []worklist.Ref{o.Ref}, Conflict: Skip, Manager: "test"})
 		if err != nil || len(a.Tried) != 1 {
 			t.Errorf("%s: %+v, %v", name, a, err)
 			continue

@@ -6,11 +6,12 @@ import (
 
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // tryUpdate determines what would happen to an existing object.
 func (t *dryRun) tryUpdate(ctx context.Context, o Object, live map[string]any) (Tried, error) {
-	if volume, bound := VolumeOf(o.Ref, o.Body); bound && volume.Name != edit.Text(live, "spec", "volumeName") {
+	if volume, bound := worklist.VolumeOf(o.Ref, o.Body); bound && volume.Name != edit.Text(live, "spec", "volumeName") {
 		return t.tryRebind(ctx, o, volume, live)
 	}
 	conflict := t.Conflict
@@ -74,10 +75,10 @@ func (t *dryRun) tryChange(ctx context.Context, o Object, live map[string]any, c
 	var after map[string]any
 	var err error
 	if conflict == Merge {
-		out.Change = Merged
+		out.Change = worklist.Merged
 		after, _, err = t.Merge(ctx, o.Path(), body, w)
 	} else {
-		out.Change = Replaced
+		out.Change = worklist.Replaced
 		after, _, err = t.Replace(ctx, o.Path(), ForReplace(o.Ref, body, live), w)
 	}
 	if out, err = interpret(out, err, true); err != nil || out.Change == "" || after == nil {

@@ -11,15 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/fielddiff"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
-
-// IsEdit reports whether the content of an item with this change is an Edit instead of an object.
-func (c Change) IsEdit() bool { return c == Edited || c == Recreated || c == Removed }
-
-// HasEdits reports whether the work does more than restore whole objects.
-func (w Work) HasEdits() bool {
-	return slices.ContainsFunc(w.Objects, func(i Item) bool { return i.Change.IsEdit() })
-}
 
 // Edit is a change to an existing object. It is made on the object as it is at that time, so that what
 // others have written since the plan stays.
@@ -71,20 +64,15 @@ func (e Edit) unchangedIn(result map[string]any) (paths []string) {
 }
 
 // AsNew returns a copy of an object that can be created after the original is gone.
-func AsNew(r Ref, body map[string]any) map[string]any {
+func AsNew(r worklist.Ref, body map[string]any) map[string]any {
 	o := Object{Ref: r, Body: copyOf(body)}
 	Prepare(o)
 	return o.Body
 }
 
-// HoldsData reports whether the deletion of an object destroys data that its content does not have.
-func (r Ref) HoldsData() bool {
-	return r.IsClaim() || r.IsVolume() || r.IsDefinition() || r.isSnapshot() || r.isSnapshotContent() || r.is("/Namespace")
-}
-
 // KeepAllocated returns a copy of a former object with the immutable fields that were allocated to the live one.
 // A Service that must become headless, or stop being so, keeps its own.
-func KeepAllocated(r Ref, former, live map[string]any) map[string]any {
+func KeepAllocated(r worklist.Ref, former, live map[string]any) map[string]any {
 	if isHeadless(former) != isHeadless(live) {
 		return former
 	}
@@ -98,7 +86,7 @@ func isHeadless(service map[string]any) bool {
 // tryEdit dry-runs an object whose Intent is set.
 func (t *dryRun) tryEdit(ctx context.Context, o Object) (Tried, error) {
 	e, out := EditOf(o.Body), Tried{Change: o.Intent, Body: o.Body}
-	if o.Intent == Removed {
+	if o.Intent == worklist.Removed {
 		_, err := t.Do(ctx, http.MethodDelete, o.Path()+"?dryRun=All", nil, nil)
 		return interpret(out, err, true)
 	}
@@ -112,7 +100,7 @@ func (t *dryRun) tryEdit(ctx context.Context, o Object) (Tried, error) {
 	for !isImmutable(err) {
 		fields := DropAllocated(body, err)
 		if len(fields) == 0 {
-			out.Change = Edited
+			out.Change = worklist.Edited
 			return interpret(out, err, true)
 		}
 		out.Notes = append(out.Notes, takenNote(strings.Join(slices.Compact(fields), ", ")))
@@ -121,7 +109,7 @@ func (t *dryRun) tryEdit(ctx context.Context, o Object) (Tried, error) {
 	if o.HoldsData() {
 		return interpret(out, err, true)
 	}
-	if o.Intent != Recreated {
+	if o.Intent != worklist.Recreated {
 		return skipped(WhyImmutable, ""), nil
 	}
 	fresh := AsNew(o.Ref, body)
@@ -133,7 +121,7 @@ func (t *dryRun) tryEdit(ctx context.Context, o Object) (Tried, error) {
 }
 
 // replaceLatest replaces whatever version the object has. Custom resources need an explicit resourceVersion.
-func (t *dryRun) replaceLatest(ctx context.Context, r Ref, body map[string]any, options client.WriteOptions) (after map[string]any, err error) {
+func (t *dryRun) replaceLatest(ctx context.Context, r worklist.Ref, body map[string]any, options client.WriteOptions) (after map[string]any, err error) {
 	for range 5 {
 		var live map[string]any
 		if live, _, err = t.Live(ctx, r); err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Hazard is the way in which a copy of an object could harm its source, or itself.
@@ -41,13 +42,13 @@ func (h Hazard) Text() i18n.Text {
 
 // HazardOf returns how a copy of an object could harm its source, or "" if no way is known.
 func HazardOf(o Object) Hazard {
-	_, isBound := VolumeOf(o.Ref, o.Body)
+	_, isBound := worklist.VolumeOf(o.Ref, o.Body)
 	switch {
-	case o.isSnapshot(), o.isSnapshotContent(): // they are imported with the policy Retain
+	case o.IsSnapshot(), o.IsSnapshotContent(): // they are imported with the policy Retain
 		return ""
 	case o.IsVolume(), isBound, mountsSharedStorage(o), reusesDirectories(o):
 		return HazardVolume
-	case o.is("batch/CronJob", "batch/Job", "argoproj.io/CronWorkflow"):
+	case o.Is("batch/CronJob", "batch/Job", "argoproj.io/CronWorkflow"):
 		return HazardJob
 	case claimsAddress(o):
 		return HazardAddress
@@ -81,7 +82,7 @@ func mountsSharedStorage(o Object) bool {
 // reusesDirectories reports whether a StorageClass derives a volume's directory from its PVC's name. A
 // "new" volume would then be the source's.
 func reusesDirectories(o Object) bool {
-	if !o.is("storage.k8s.io/StorageClass") {
+	if !o.Is("storage.k8s.io/StorageClass") {
 		return false
 	}
 	for name, value := range edit.Map(o.Body, "parameters") {
@@ -96,16 +97,16 @@ func reusesDirectories(o Object) bool {
 func claimsAddress(o Object) bool {
 	spec := edit.Map(o.Body, "spec")
 	switch {
-	case o.is("/Service"):
+	case o.Is("/Service"):
 		isConfiguredBalancer := spec["type"] == "LoadBalancer" && hasAnnotation(o, mayClaimAddress)
 		return isConfiguredBalancer || spec["loadBalancerIP"] != nil || spec["externalIPs"] != nil || hasAnnotation(o, publishesName)
-	case o.is("networking.k8s.io/Ingress"):
+	case o.Is("networking.k8s.io/Ingress"):
 		hasHost := slices.ContainsFunc(edit.List(spec, "rules"), func(rule any) bool { return edit.Text(rule, "host") != "" })
 		return hasHost || spec["tls"] != nil || hasAnnotation(o, mayClaimAddress)
 	case o.Custom():
 		isRoute := o.Kind == "Gateway" || o.Kind == "HTTPProxy" || strings.HasSuffix(o.Kind, "Route")
 		isBinding := o.Kind == "TargetGroupBinding" || o.Kind == "CiliumLoadBalancerIPPool"
-		return isRoute || isBinding || o.inDomain("externaldns.k8s.io", "metallb.io") || hasAnnotation(o, publishesName)
+		return isRoute || isBinding || o.InDomain("externaldns.k8s.io", "metallb.io") || hasAnnotation(o, publishesName)
 	}
 	return false
 }
@@ -121,7 +122,7 @@ func publishesName(annotation string) bool {
 }
 
 func hasCloudIdentity(o Object) bool {
-	return o.is("/ServiceAccount") && hasAnnotation(o, grantsCloudIdentity)
+	return o.Is("/ServiceAccount") && hasAnnotation(o, grantsCloudIdentity)
 }
 
 func grantsCloudIdentity(annotation string) bool {
@@ -139,15 +140,10 @@ func runsExternalController(o Object) bool {
 
 // isExternalResource recognizes the kinds that act outside their cluster, with or without a finalizer.
 // A GitOps tool would also recreate what is held back.
-func isExternalResource(r Ref) bool {
-	return r.is("argoproj.io/Application", "argoproj.io/ApplicationSet", "external-secrets.io/PushSecret") ||
-		r.inDomain("k8s.aws", "karpenter.sh", "cnrm.cloud.google.com", "azure.com", "crossplane.io", "upbound.io", "cluster.x-k8s.io",
+func isExternalResource(r worklist.Ref) bool {
+	return r.Is("argoproj.io/Application", "argoproj.io/ApplicationSet", "external-secrets.io/PushSecret") ||
+		r.InDomain("k8s.aws", "karpenter.sh", "cnrm.cloud.google.com", "azure.com", "crossplane.io", "upbound.io", "cluster.x-k8s.io",
 			"velero.io", "toolkit.fluxcd.io", "fleet.cattle.io", "acme.cert-manager.io", "postgresql.cnpg.io")
-}
-
-// inDomain reports whether r's API group is one of the domains or is below one.
-func (r Ref) inDomain(domains ...string) bool {
-	return slices.ContainsFunc(domains, func(domain string) bool { return strings.HasSuffix("."+r.Group, "."+domain) })
 }
 
 func hasAnnotation(o Object, matches func(name string) bool) bool {

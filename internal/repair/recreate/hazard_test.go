@@ -2,6 +2,8 @@ package recreate
 
 import (
 	"testing"
+
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 func TestHazardOf(t *testing.T) {
@@ -26,7 +28,7 @@ func TestHazardOf(t *testing.T) {
 		{"rds.services.k8s.aws", "DBInstance", `"spec":{}`, HazardCloud},
 		{"example.org", "Widget", `"spec":{}`, ""},
 		{"example.org", "Widget", `"metadata":{"finalizers":["a"]}`, HazardFinalizer},
-		{snapshotGroup, "VolumeSnapshot", `"metadata":{"finalizers":["a"]}`, ""},
+		{worklist.SnapshotGroup, "VolumeSnapshot", `"metadata":{"finalizers":["a"]}`, ""},
 	} {
 		o := parseObject(t, x.group, `{"kind":"`+x.kind+`",`+x.fields+`}`)
 		if got := HazardOf(o); got != x.want {

@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Release identifies a Helm release. Helm keeps a record of each revision in a Secret or a ConfigMap
@@ -22,10 +23,10 @@ import (
 type Release struct{ Namespace, Name string }
 
 // RecordOf returns the release of which r is a record, if any.
-func RecordOf(r Ref) (Release, bool) {
+func RecordOf(r worklist.Ref) (Release, bool) {
 	rest, found := strings.CutPrefix(r.Name, "sh.helm.release.v1.")
 	end := strings.LastIndex(rest, ".v")
-	if !found || end < 0 || !r.is("/Secret", "/ConfigMap") {
+	if !found || end < 0 || !r.Is("/Secret", "/ConfigMap") {
 		return Release{}, false
 	}
 	return Release{r.Namespace, rest[:end]}, true
@@ -51,7 +52,7 @@ func readRecord(o Object) map[string]any {
 		return nil
 	}
 	in := base64.NewDecoder(base64.StdEncoding, strings.NewReader(edit.Text(o.Body, "data", "release")))
-	if o.is("/Secret") {
+	if o.Is("/Secret") {
 		in = base64.NewDecoder(base64.StdEncoding, in)
 	}
 	unpacked, err := gzip.NewReader(in)
@@ -70,7 +71,7 @@ func readRecord(o Object) map[string]any {
 
 // Installed returns the objects in the manifest of a release's current record. Each is listed twice,
 // because it may be cluster-scoped.
-func Installed(o Object) (all []Need) {
+func Installed(o Object) (all []worklist.Need) {
 	if status := releaseStatus(o.Body); status == "superseded" || status == "uninstalled" {
 		return nil
 	}
@@ -80,7 +81,7 @@ func Installed(o Object) (all []Need) {
 	}
 	for _, h := range kube.ManifestHeads(edit.Text(record, "manifest")) {
 		group, _ := kube.SplitAPIVersion(h.APIVersion)
-		all = append(all, Need{group, h.Kind, cmp.Or(h.Metadata.Namespace, o.Namespace), h.Metadata.Name}, Need{group, h.Kind, "", h.Metadata.Name})
+		all = append(all, worklist.Need{Group: group, Kind: h.Kind, Namespace: cmp.Or(h.Metadata.Namespace, o.Namespace), Name: h.Metadata.Name}, worklist.Need{Group: group, Kind: h.Kind, Namespace: "", Name: h.Metadata.Name})
 	}
 	return all
 }
@@ -118,7 +119,7 @@ func writeRecord(o Object, record map[string]any) {
 		return
 	}
 	text := base64.StdEncoding.EncodeToString(packed.Bytes())
-	if o.is("/Secret") {
+	if o.Is("/Secret") {
 		text = base64.StdEncoding.EncodeToString([]byte(text))
 	}
 	edit.Map(o.Body, "data")["release"] = text
@@ -132,7 +133,7 @@ func (t *dryRun) checkRelease(ctx context.Context, o Object, out *Tried) error {
 	}
 	statuses, err := t.releases.get(r, func() (statuses []string, _ error) {
 		for _, resource := range []string{"secrets", "configmaps"} {
-			collection := Ref{Version: "v1", Resource: resource, Namespace: r.Namespace}.Collection()
+			collection := worklist.Ref{Version: "v1", Resource: resource, Namespace: r.Namespace}.Collection()
 			records, err := t.Metadata(ctx, collection+"?labelSelector=owner%3Dhelm")
 			if ignoreForbidden(err) != nil {
 				return nil, err

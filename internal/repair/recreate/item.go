@@ -6,30 +6,8 @@ import (
 	"encoding/json"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
-
-// Item is an object in a plan, with the change to make and the digest of its content. The content
-// is stored separately, because it may be secret.
-type Item struct {
-	Ref
-	Change Change `json:"change"`
-	// SHA256 is the digest of the content, or empty if the change needs none.
-	SHA256 string `json:"sha256,omitempty"`
-}
-
-// Work is a set of objects to write, and the directories that they use.
-type Work struct {
-	Objects []Item `json:"objects"`
-	// From is the directory with the objects' contents, one object per line. It is removed once
-	// all objects have been written.
-	From string `json:"from"`
-	// Aside is the directory for the replaced objects and the record of what was written.
-	Aside string `json:"aside"`
-	// Manager is the field manager name to write with.
-	Manager string `json:"manager"`
-	// KeepPaused is true if objects are left out, so that the controllers which wait for all must go on waiting.
-	KeepPaused bool `json:"keepPaused,omitempty"`
-}
 
 // Encode returns the canonical JSON of an object, which is used for storage and digests.
 func Encode(body map[string]any) ([]byte, error) {
@@ -41,7 +19,7 @@ func Encode(body map[string]any) ([]byte, error) {
 }
 
 // Fingerprint returns the digest of an object's UserFields. Lifting the pause of a restore does not change it.
-func Fingerprint(r Ref, body map[string]any) (string, error) {
+func Fingerprint(r worklist.Ref, body map[string]any) (string, error) {
 	b, err := Encode(UserFields(r, withoutRestorePause(r, body)))
 	return Digest(b), err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/api"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Decode parses a JSON object. Integers become int64: encoding/json would make them
@@ -20,7 +21,7 @@ func Decode(b []byte) (map[string]any, error) {
 }
 
 // DecodeStored decodes a decrypted value from etcd, in a version that an API server serves.
-func DecodeStored(r Ref, value []byte) (map[string]any, error) {
+func DecodeStored(r worklist.Ref, value []byte) (map[string]any, error) {
 	isAutoscaling := r.Group == "autoscaling" // v1 has its status in annotations, and every supported release serves v2
 	if bytes.HasPrefix(value, []byte("{")) && !r.IsDefinition() && !isAutoscaling {
 		return Decode(value) // keeps fields that are newer than Salvor

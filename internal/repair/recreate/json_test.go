@@ -3,6 +3,8 @@ package recreate
 import (
 	"encoding/json"
 	"testing"
+
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 func TestLargeIntegersSurviveTheTripToAHost(t *testing.T) {
@@ -13,7 +15,7 @@ func TestLargeIntegersSurviveTheTripToAHost(t *testing.T) {
 		Tried Tried
 	}
 	sent := got
-	sent.Objects, sent.Tried = []Object{{Ref: Ref{Name: "r"}, Body: body, Named: true}}, Tried{Ref: Ref{Name: "r"}, Body: body}
+	sent.Objects, sent.Tried = []Object{{Ref: worklist.Ref{Name: "r"}, Body: body, Named: true}}, Tried{Ref: worklist.Ref{Name: "r"}, Body: body}
 	b, err := json.Marshal(sent)
 	if err != nil {
 		t.Fatal(err)
@@ -32,11 +34,11 @@ func TestLargeIntegersSurviveTheTripToAHost(t *testing.T) {
 func TestLargeIntegersDifferInTheirLastDigit(t *testing.T) {
 	object := func(id int64) map[string]any { return map[string]any{"spec": map[string]any{"id": id}} }
 	a, b := object(1234567890123456789), object(1234567890123456788)
-	if d := Differences(Ref{}, a, b); len(d) != 1 || d[0].After != "1234567890123456788" {
+	if d := Differences(worklist.Ref{}, a, b); len(d) != 1 || d[0].After != "1234567890123456788" {
 		t.Errorf("got %+v, want one difference", d)
 	}
-	x, errA := Fingerprint(Ref{}, a)
-	y, errB := Fingerprint(Ref{}, b)
+	x, errA := Fingerprint(worklist.Ref{}, a)
+	y, errB := Fingerprint(worklist.Ref{}, b)
 	if x == y || errA != nil || errB != nil {
 		t.Errorf("got the fingerprints %s (%v) and %s (%v), want different ones", x, errA, y, errB)
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/kube/api"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // KindName is a kind as a user types it: "deploy", "Deployment" or "deployments.apps".
@@ -22,7 +22,7 @@ func ParseKind(text string) KindName {
 }
 
 // Matches reports whether an object is of this kind.
-func (k KindName) Matches(r Ref) bool {
+func (k KindName) Matches(r worklist.Ref) bool {
 	return (!k.grouped || r.Group == k.group) && (k.name == r.Resource || strings.EqualFold(k.name, r.Kind))
 }
 
@@ -32,15 +32,15 @@ func (k KindName) plurals() []string {
 }
 
 // Builtin returns the built-in resource of this kind, if there is one.
-func (k KindName) Builtin() (api.Resource, bool) {
+func (k KindName) Builtin() (kube.Resource, bool) {
 	for _, plural := range k.plurals() {
 		for _, group := range []string{"", "networking.k8s.io", "apiextensions.k8s.io", "apiregistration.k8s.io"} { // the others do not affect the path
-			if r, _ := api.ByPath(kube.ResourcePath(group, plural)); r.Kind != "" && k.Matches(Ref{Group: r.Group, Resource: r.Name, Kind: r.Kind}) {
+			if r, _ := kube.ResourceAt(kube.ResourcePath(group, plural)); r.Kind != "" && k.Matches(worklist.Ref{Group: r.Group, Resource: r.Name, Kind: r.Kind}) {
 				return r, true
 			}
 		}
 	}
-	return api.Resource{}, false
+	return kube.Resource{}, false
 }
 
 // MayBe reports whether the kind may be in RESOURCE.GROUP or *.GROUP.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // ignoreForbidden lets a user who may only write to one namespace do without a check.
@@ -20,7 +21,7 @@ func ignoreForbidden(err error) error {
 }
 
 // isAbsent reports whether an object is known not to be in the cluster.
-func (t *dryRun) isAbsent(ctx context.Context, n Need) (bool, error) {
+func (t *dryRun) isAbsent(ctx context.Context, n worklist.Need) (bool, error) {
 	return t.absent.get(n, func() (bool, error) {
 		r, there, err := t.locate(ctx, n)
 		if there {
@@ -41,9 +42,9 @@ func (t *dryRun) checkReferences(ctx context.Context, o Object, out *Tried) erro
 		case err != nil:
 			return err
 		case absent && r.importance == required:
-			out.related = append(out.related, Tried{Ref: r.ref(), Why: WhyMissing, Detail: o.String()})
+			out.related = append(out.related, Tried{Ref: r.Ref(), Why: WhyMissing, Detail: o.String()})
 		case absent:
-			out.Notes = append(out.Notes, i18n.Textf("refers to %s, which is neither in the cluster nor in the source", r.ref().String()))
+			out.Notes = append(out.Notes, i18n.Textf("refers to %s, which is neither in the cluster nor in the source", r.Ref().String()))
 		}
 	}
 	return nil

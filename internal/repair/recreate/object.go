@@ -2,79 +2,16 @@ package recreate
 
 import (
 	"cmp"
-	"net/url"
-	"slices"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
-
-// Ref identifies an object and its API path.
-type Ref struct {
-	Group   string `json:"group,omitempty"`
-	Version string `json:"version"`
-	// Resource is the plural name in API paths, such as "deployments".
-	Resource  string `json:"resource"`
-	Kind      string `json:"kind"`
-	Namespace string `json:"namespace,omitempty"`
-	Name      string `json:"name"`
-}
-
-// String returns the kind, namespace and name, for display.
-func (r Ref) String() string {
-	kind := r.Kind
-	if strings.Contains(r.Group, ".") && !strings.HasSuffix(r.Group, ".k8s.io") {
-		kind += "." + r.Group // a custom resource's kind may not be unique
-	}
-	if r.Namespace == "" {
-		return kind + " " + r.Name
-	}
-	return kind + " " + r.Namespace + "/" + r.Name
-}
-
-// Custom reports whether r is a custom resource. The group alone does not show this: volume
-// snapshots and gateways are custom resources under k8s.io.
-func (r Ref) Custom() bool {
-	known, _ := api.ByPath(kube.ResourcePath(r.Group, r.Resource))
-	return strings.Contains(r.Group, ".") && (known.Kind == "" || known.Group != r.Group)
-}
-
-// APIVersion returns the value of the apiVersion field.
-func (r Ref) APIVersion() string {
-	if r.Group == "" {
-		return r.Version
-	}
-	return r.Group + "/" + r.Version
-}
-
-// Root returns the API path of the group version.
-func (r Ref) Root() string {
-	if r.Group == "" {
-		return "/api/" + r.Version
-	}
-	return "/apis/" + r.Group + "/" + r.Version
-}
-
-// Collection returns the API path that new objects are posted to.
-func (r Ref) Collection() string {
-	if r.Namespace == "" {
-		return r.Root() + "/" + r.Resource
-	}
-	return r.Root() + "/namespaces/" + url.PathEscape(r.Namespace) + "/" + r.Resource
-}
-
-// Path returns the object's API path.
-func (r Ref) Path() string { return r.Collection() + "/" + url.PathEscape(r.Name) }
-
-// is reports whether r has one of the kinds, given as GROUP/KIND: "apps/Deployment", "/Secret".
-func (r Ref) is(kinds ...string) bool { return slices.Contains(kinds, r.Group+"/"+r.Kind) }
 
 // Object is a former object, as decoded JSON.
 type Object struct {
-	Ref
+	worklist.Ref
 	Body map[string]any `json:"body"`
 	// Named is true if the object was requested by name. Dependency is true if it was not requested,
 	// but a requested object depends on it.
@@ -90,11 +27,11 @@ type Object struct {
 	// KeepExisting is true if an object of this name that the target already has must not be changed.
 	KeepExisting bool `json:"keepExisting,omitempty"`
 	// SourceClass is a PVC's StorageClass, if that is the one in the source and the user has not released it.
-	SourceClass Ref `json:"sourceClass,omitzero"`
+	SourceClass worklist.Ref `json:"sourceClass,omitzero"`
 	// Intent is set if Body is an Edit's content. Recreated allows that, but only if an update is not possible.
-	Intent Change `json:"intent,omitempty"`
+	Intent worklist.Change `json:"intent,omitempty"`
 	// Snapshot is the newest VolumeSnapshot of a PVC.
-	Snapshot Need `json:"snapshot,omitzero"`
+	Snapshot worklist.Need `json:"snapshot,omitzero"`
 }
 
 // Labels returns the object's labels.
@@ -104,14 +41,6 @@ func (o Object) Labels() map[string]string {
 		out[k], _ = v.(string)
 	}
 	return out
-}
-
-// Home returns the namespace that r is in, or that it is.
-func (r Ref) Home() string {
-	if r.is("/Namespace") {
-		return r.Name
-	}
-	return r.Namespace
 }
 
 // drop removes a field, and any parent that becomes empty.
@@ -130,7 +59,7 @@ func drop(m map[string]any, path ...string) {
 }
 
 type owner struct {
-	Need
+	worklist.Need
 	controller bool
 	entry      map[string]any
 }
@@ -144,7 +73,7 @@ func owners(body map[string]any, namespace string) []owner {
 		}
 		group, _ := kube.SplitAPIVersion(edit.Text(e, "apiVersion"))
 		is, _ := e["controller"].(bool)
-		out = append(out, owner{Need{group, edit.Text(e, "kind"), namespace, edit.Text(e, "name")}, is, e})
+		out = append(out, owner{worklist.Need{Group: group, Kind: edit.Text(e, "kind"), Namespace: namespace, Name: edit.Text(e, "name")}, is, e})
 	}
 	return out
 }
@@ -152,11 +81,11 @@ func owners(body map[string]any, namespace string) []owner {
 // template returns a workload's pod template, a pod itself, or nil for other kinds.
 func (o Object) template() map[string]any {
 	switch {
-	case o.is("/Pod"):
+	case o.Is("/Pod"):
 		return o.Body
-	case o.is("batch/CronJob"):
+	case o.Is("batch/CronJob"):
 		return edit.Map(o.Body, "spec", "jobTemplate", "spec", "template")
-	case o.is("apps/Deployment", "apps/StatefulSet", "apps/DaemonSet", "apps/ReplicaSet", "batch/Job", "/ReplicationController"):
+	case o.Is("apps/Deployment", "apps/StatefulSet", "apps/DaemonSet", "apps/ReplicaSet", "batch/Job", "/ReplicationController"):
 		return edit.Map(o.Body, "spec", "template")
 	}
 	return nil
@@ -166,6 +95,6 @@ func (o Object) template() map[string]any {
 func (o Object) PodSpec() map[string]any { return edit.Map(o.template(), "spec") }
 
 // Compare orders references by kind, namespace and name.
-func Compare(a, b Ref) int {
+func Compare(a, b worklist.Ref) int {
 	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Group, b.Group), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // The ranks that follow those of the objects which others refer to. What admits pods precedes the
@@ -26,17 +27,17 @@ func rank(o Object) int {
 		{"apiextensions.k8s.io/CustomResourceDefinition"},
 		{"/Namespace"},
 		{"scheduling.k8s.io/PriorityClass", "storage.k8s.io/StorageClass", "node.k8s.io/RuntimeClass", "networking.k8s.io/IngressClass", "storage.k8s.io/CSIDriver", "/LimitRange"},
-		{"/PersistentVolume", "/ServiceAccount", snapshotGroup + "/VolumeSnapshotContent"},
-		{"/Secret", "/ConfigMap", snapshotGroup + "/VolumeSnapshot"},
+		{"/PersistentVolume", "/ServiceAccount", worklist.SnapshotGroup + "/VolumeSnapshotContent"},
+		{"/Secret", "/ConfigMap", worklist.SnapshotGroup + "/VolumeSnapshot"},
 		{"/PersistentVolumeClaim", "rbac.authorization.k8s.io/ClusterRole", "rbac.authorization.k8s.io/Role"},
 		{"rbac.authorization.k8s.io/ClusterRoleBinding", "rbac.authorization.k8s.io/RoleBinding", "networking.k8s.io/NetworkPolicy", "policy/PodDisruptionBudget"},
 		{"/Service"},
 	} {
-		if o.is(kinds...) {
+		if o.Is(kinds...) {
 			return i
 		}
 	}
-	isSystem := o.inSystemNamespace() || o.is("apps/DaemonSet") && o.PodSpec()["hostNetwork"] == true // such as DNS and the CNI
+	isSystem := o.InSystemNamespace() || o.Is("apps/DaemonSet") && o.PodSpec()["hostNetwork"] == true // such as DNS and the CNI
 	isPolicyBinding := o.IsAdmission() && strings.HasSuffix(o.Kind, "Binding")                        // it has no effect without its policy
 	switch {
 	case o.IsQuota():
@@ -47,7 +48,7 @@ func rank(o Object) int {
 		return rankPodAdmission
 	case o.IsWorkload():
 		return rankWorkloads
-	case o.is("apiregistration.k8s.io/APIService"):
+	case o.Is("apiregistration.k8s.io/APIService"):
 		return rankLate
 	case o.IsAdmission():
 		return rankOtherAdmission
@@ -57,8 +58,8 @@ func rank(o Object) int {
 
 // Selected is what Order needs to know of an object.
 type Selected struct {
-	Ref
-	owners, calls []Need
+	worklist.Ref
+	owners, calls []worklist.Need
 	rank          int
 	// labels are those of a workload's pods, or those that a Service selects.
 	labels map[string]any
@@ -67,9 +68,9 @@ type Selected struct {
 // Select returns the Selected of an object. It does not retain the object's content.
 func Select(o Object) Selected {
 	// A StatefulSet that came before its PVCs would create empty ones.
-	before := slices.DeleteFunc(Owners(o), func(w Need) bool { return w.Kind == "StatefulSet" && o.is("/PersistentVolumeClaim") })
+	before := slices.DeleteFunc(Owners(o), func(w worklist.Need) bool { return w.Kind == "StatefulSet" && o.Is("/PersistentVolumeClaim") })
 	labels := edit.Map(o.template(), "metadata", "labels")
-	if o.is("/Service") {
+	if o.Is("/Service") {
 		labels = edit.Map(o.Body, "spec", "selector")
 	}
 	return Selected{o.Ref, before, CalledServices(o), rank(o), labels}
@@ -106,7 +107,7 @@ func rankAroundAdmission(all []Selected) {
 			server.rank = rankServers
 		}
 	})
-	workloads := map[Need]int{}
+	workloads := map[worklist.Need]int{}
 	for _, o := range all {
 		if o.IsWorkload() {
 			workloads[o.ID()] = o.rank
@@ -121,14 +122,14 @@ func rankAroundAdmission(all []Selected) {
 
 // Order returns the creation order: owners before their dependents, and referenced objects before
 // those that refer to them. It reorders its argument.
-func Order(all []Selected) []Ref {
+func Order(all []Selected) []worklist.Ref {
 	rankAroundAdmission(all)
 	slices.SortFunc(all, func(a, b Selected) int { return cmp.Or(cmp.Compare(a.rank, b.rank), Compare(a.Ref, b.Ref)) })
-	indexOf := map[Need]int{}
+	indexOf := map[worklist.Need]int{}
 	for i, o := range all {
 		indexOf[o.ID()] = i
 	}
-	out := make([]Ref, 0, len(all))
+	out := make([]worklist.Ref, 0, len(all))
 	visited := make([]bool, len(all))
 	var appendAfterOwners func(int)
 	appendAfterOwners = func(i int) {

@@ -6,6 +6,8 @@ import (
 	"sync"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // maxRequests is the number of requests that are in flight at once.
@@ -22,7 +24,7 @@ func InParallel(ctx context.Context, n int, do func(i int) error) error {
 }
 
 // ByKind splits objects that are in creation order into runs of one kind.
-func ByKind[T interface{ ID() Need }](all []T) (runs [][]T) {
+func ByKind[T interface{ ID() worklist.Need }](all []T) (runs [][]T) {
 	for len(all) > 0 {
 		first, n := all[0].ID(), 1
 		for n < len(all) && all[n].ID().Kind == first.Kind && all[n].ID().Group == first.Group {

@@ -5,30 +5,25 @@ import (
 	"reflect"
 
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // pausedAnnotation marks an object that was restored in an inactive form. A later restore activates it.
 const pausedAnnotation = "salvor/paused"
 
-func (r Ref) hasReplicas() bool {
-	return r.is("apps/Deployment", "apps/StatefulSet", "apps/ReplicaSet", "/ReplicationController")
-}
-
-func (r Ref) isJob() bool { return r.is("batch/Job", "batch/CronJob") }
-
 // pause converts an object to its inactive form. It returns false if the kind has none.
 func pause(o Object) bool {
 	spec, annotations := edit.Map(o.Body, "spec"), edit.Map(o.Body, "metadata", "annotations")
 	switch {
-	case o.is("/ServiceAccount"):
+	case o.Is("/ServiceAccount"):
 		maps.DeleteFunc(annotations, func(name string, _ any) bool { return grantsCloudIdentity(name) })
 	case spec == nil:
 		return false
-	case o.hasReplicas():
+	case o.HasReplicas():
 		spec["replicas"] = int64(0)
-	case o.isJob():
+	case o.IsJob():
 		spec["suspend"] = true
-	case o.is("/Service"):
+	case o.Is("/Service"):
 		maps.DeleteFunc(annotations, func(name string, _ any) bool { return mayClaimAddress(name) })
 		makeInternal(spec)
 		drop(o.Body, "metadata", "finalizers") // they would make the cloud's controller delete a load balancer
@@ -58,7 +53,7 @@ func makeInternal(spec map[string]any) {
 }
 
 // isPaused reports whether a restore has paused an object, and it is still inactive.
-func isPaused(r Ref, live map[string]any) bool {
+func isPaused(r worklist.Ref, live map[string]any) bool {
 	if edit.Get(live, "metadata", "annotations", pausedAnnotation) == nil {
 		return false
 	}
@@ -72,11 +67,11 @@ func activated(o Object, live map[string]any) map[string]any {
 	Prepare(out)
 	var fields []string
 	switch {
-	case o.hasReplicas():
+	case o.HasReplicas():
 		fields = []string{"replicas"}
-	case o.isJob():
+	case o.IsJob():
 		fields = []string{"suspend"}
-	case o.is("/Service"):
+	case o.Is("/Service"):
 		fields = append(externalFields(), "type")
 	}
 	for _, name := range fields {

@@ -63,11 +63,11 @@ func TakeManagers(body map[string]any) []any {
 // Clean, on which the fingerprints in stored cases depend.
 func adapt(o Object) {
 	switch {
-	case o.is("/Pod"):
+	case o.Is("/Pod"):
 		adaptPod(o.PodSpec())
-	case o.is("/PersistentVolumeClaim"): // it is created before its StatefulSet, which adopts it again
+	case o.Is("/PersistentVolumeClaim"): // it is created before its StatefulSet, which adopts it again
 		dropItems(edit.Map(o.Body, "metadata"), "ownerReferences", func(w any) bool { return edit.Text(w, "kind") == "StatefulSet" })
-	case o.is("/ServiceAccount"):
+	case o.Is("/ServiceAccount"):
 		dropItems(o.Body, "secrets", func(s any) bool { return isGeneratedToken(edit.Text(s, "name"), o.Name) })
 	case isAccountToken(o):
 		dropToken(o.Body)

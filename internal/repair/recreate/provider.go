@@ -5,18 +5,19 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // DescribesCluster reports whether an object is only valid in the cluster that it came from, because it
 // describes that cluster's nodes, addresses or control plane. Another cluster has its own.
 func DescribesCluster(o Object) bool {
 	switch {
-	case o.is("/Namespace"), o.IsDefinition(), o.isClass(): // the user's objects may need them
+	case o.Is("/Namespace"), o.IsDefinition(), o.IsClass(): // the user's objects may need them
 		return false
-	case o.is("karpenter.sh/NodeClaim", "karpenter.sh/Machine", "vpcresources.k8s.aws/CNINode", "networking.k8s.io/ServiceCIDR",
+	case o.Is("karpenter.sh/NodeClaim", "karpenter.sh/Machine", "vpcresources.k8s.aws/CNINode", "networking.k8s.io/ServiceCIDR",
 		"cilium.io/CiliumNode", "cilium.io/CiliumEndpoint", "cilium.io/CiliumEndpointSlice", "cilium.io/CiliumIdentity", "k3s.cattle.io/ETCDSnapshotFile"):
 		return true
-	case o.inDomain(CalicoAPI):
+	case o.InDomain(CalicoAPI):
 		return slices.Contains([]string{"IPAMBlock", "IPAMHandle", "BlockAffinity", "ClusterInformation"}, o.Kind)
 	}
 	return isOwnedBy(o, "Node") || isClusterSetting(o.Ref) || isFromProvider(o) || IsBootstrapped(o.Body)
@@ -26,7 +27,7 @@ func isOwnedBy(o Object, kind string) bool {
 	return slices.ContainsFunc(owners(o.Body, o.Namespace), func(w owner) bool { return w.Group == "" && w.Kind == kind })
 }
 
-func isClusterSetting(r Ref) bool {
+func isClusterSetting(r worklist.Ref) bool {
 	if r.Namespace != "kube-system" && r.Namespace != "kube-public" {
 		return false
 	}
@@ -43,29 +44,21 @@ func isFromProvider(o Object) bool {
 		}
 	}
 	// Users' manifests often copy this label, so it counts only where add-ons are installed.
-	isAddOn := o.inSystemNamespace() && edit.Get(o.Body, "metadata", "labels", "addonmanager.kubernetes.io/mode") != nil
-	return isAddOn || strings.HasPrefix(o.Name, "eks:") || Wrote(o.Body, "eks") || Wrote(o.Body, "kubeadm") || o.is("k3s.cattle.io/Addon")
+	isAddOn := o.InSystemNamespace() && edit.Get(o.Body, "metadata", "labels", "addonmanager.kubernetes.io/mode") != nil
+	return isAddOn || strings.HasPrefix(o.Name, "eks:") || Wrote(o.Body, "eks") || Wrote(o.Body, "kubeadm") || o.Is("k3s.cattle.io/Addon")
 }
-
-func (r Ref) inSystemNamespace() bool {
-	name := r.Home()
-	return strings.HasPrefix(name, "gke-") ||
-		slices.Contains([]string{"kube-system", "kube-public", "kube-node-lease", "kube-flannel", "calico-system", "tigera-operator", "gmp-system"}, name)
-}
-
-func (r Ref) isClass() bool { return r.Namespace == "" && strings.HasSuffix(r.Kind, "Class") }
 
 // IsInfrastructure reports whether a cluster that already has such an object must keep its own version.
 func IsInfrastructure(o Object) bool {
 	isAddOn := edit.Get(o.Body, "metadata", "labels", "addonmanager.kubernetes.io/mode") != nil
-	isNetwork := o.Kind == "IPPool" || o.inDomain("operator.tigera.io", "crd.k8s.amazonaws.com")
-	return o.inSystemNamespace() || o.isClass() || isAddOn || isNetwork || isFromProvider(o) || strings.HasPrefix(o.Name, "system:") ||
-		o.is("/PersistentVolume", "storage.k8s.io/CSIDriver", "apiregistration.k8s.io/APIService")
+	isNetwork := o.Kind == "IPPool" || o.InDomain("operator.tigera.io", "crd.k8s.amazonaws.com")
+	return o.InSystemNamespace() || o.IsClass() || isAddOn || isNetwork || isFromProvider(o) || strings.HasPrefix(o.Name, "system:") ||
+		o.Is("/PersistentVolume", "storage.k8s.io/CSIDriver", "apiregistration.k8s.io/APIService")
 }
 
 // dropDefault keeps a class from becoming the cluster's default, and reports whether it was one.
 func dropDefault(o Object) (wasDefault bool) {
-	if !o.isClass() {
+	if !o.IsClass() {
 		return false
 	}
 	wasDefault = o.Body["globalDefault"] == true

@@ -6,14 +6,6 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-const rbac = "rbac.authorization.k8s.io"
-
-// IsClusterBinding reports whether r is a ClusterRoleBinding.
-func (r Ref) IsClusterBinding() bool { return r.is(rbac + "/ClusterRoleBinding") }
-
-// IsBinding reports whether r is a RoleBinding or a ClusterRoleBinding.
-func (r Ref) IsBinding() bool { return r.IsClusterBinding() || r.is(rbac+"/RoleBinding") }
-
 // GrantsOnlyTo reports whether all subjects of a binding are service accounts in the namespaces. Such
 // a binding belongs to them, even if it is cluster-scoped.
 func GrantsOnlyTo(binding Object, namespaces ...string) bool {

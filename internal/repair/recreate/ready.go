@@ -6,13 +6,11 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
-// BecomesReady reports whether Unready can judge r's kind.
-func (r Ref) BecomesReady() bool { return r.IsWorkload() && !r.isJob() }
-
 // Unready describes those of the workloads that are not ready. It lists each collection once.
-func (a *API) Unready(ctx context.Context, workloads []Ref) (problems []error, err error) {
+func (a *API) Unready(ctx context.Context, workloads []worklist.Ref) (problems []error, err error) {
 	var collection string
 	var live map[string]map[string]any
 	for _, r := range slices.SortedFunc(slices.Values(workloads), Compare) {
@@ -42,16 +40,16 @@ func whyUnready(o Object) i18n.Text {
 	switch {
 	case o.Body == nil:
 		return i18n.Textf("it does not exist")
-	case o.is("/Pod"):
+	case o.Is("/Pod"):
 		wanted = 1
 		if edit.Text(o.Body, "status", "conditions", "type=Ready", "status") == "True" || edit.Text(o.Body, "status", "phase") == "Succeeded" {
 			ready = 1
 		}
 	case count("status", "observedGeneration") < count("metadata", "generation"):
 		return i18n.Textf("its controller has not processed it")
-	case o.is("apps/DaemonSet"):
+	case o.Is("apps/DaemonSet"):
 		ready, wanted = count("status", "numberReady"), count("status", "desiredNumberScheduled")
-	case o.is("apps/Deployment"): // the pods of the previous version do not count
+	case o.Is("apps/Deployment"): // the pods of the previous version do not count
 		ready = max(0, ready-count("status", "replicas")+count("status", "updatedReplicas"))
 	}
 	if ready >= wanted {

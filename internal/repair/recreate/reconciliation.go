@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // restoringAnnotation marks an object whose controller is paused until a restore has written all objects.
@@ -26,10 +27,10 @@ func pauseFieldOf(o Object) (pauseField, bool) {
 	switch {
 	case !o.Custom():
 	// This pauses all objects of the Cluster (sigs.k8s.io/cluster-api util/annotations, IsPaused).
-	case o.is(capi + "/Cluster"):
+	case o.Is(capi + "/Cluster"):
 		return pauseField{[]string{"spec", "paused"}, true}, true
 	// Their Cluster may still exist, and is then not written.
-	case o.is(capi+"/Machine", capi+"/MachineSet", capi+"/MachineDeployment", capi+"/MachinePool"),
+	case o.Is(capi+"/Machine", capi+"/MachineSet", capi+"/MachineDeployment", capi+"/MachinePool"),
 		o.Group == "controlplane."+capi && has("spec", "replicas"):
 		return annotation(capi + "/paused"), true
 	// Crossplane's claims and composite resources have user-defined kinds. Version 2 nests their common fields.
@@ -69,7 +70,7 @@ func IsPausedUntilRestored(live map[string]any) bool {
 }
 
 // UnpausePatch returns the JSON merge patch that undoes PauseUntilRestored on a live object.
-func UnpausePatch(r Ref, live map[string]any) map[string]any {
+func UnpausePatch(r worklist.Ref, live map[string]any) map[string]any {
 	uid, _ := Identity(live)
 	patch := edit.Object{"metadata": edit.Object{"uid": uid, "annotations": edit.Object{restoringAnnotation: nil}}}
 	if path, former, isSet := formerPause(r, live); isSet {
@@ -84,7 +85,7 @@ func UnpausePatch(r Ref, live map[string]any) map[string]any {
 
 // withoutRestorePause returns an object as it will be once the pause of a restore is lifted. It does
 // not modify body.
-func withoutRestorePause(r Ref, body map[string]any) map[string]any {
+func withoutRestorePause(r worklist.Ref, body map[string]any) map[string]any {
 	if !IsPausedUntilRestored(body) {
 		return body
 	}
@@ -105,7 +106,7 @@ func removeRestorePause(o Object) {
 
 // formerPause returns an object's pause field, and its value before the restore. It returns false if
 // another client has changed the field or the annotation since.
-func formerPause(r Ref, body map[string]any) (path []string, former any, isSet bool) {
+func formerPause(r worklist.Ref, body map[string]any) (path []string, former any, isSet bool) {
 	field, needed := pauseFieldOf(Object{Ref: r, Body: body})
 	err := json.Unmarshal([]byte(edit.Text(body, "metadata", "annotations", restoringAnnotation)), &former)
 	return field.path, former, needed && err == nil && edit.Get(body, field.path...) == field.value

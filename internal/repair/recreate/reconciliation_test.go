@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 func TestPauseUntilRestored(t *testing.T) {
@@ -28,7 +29,7 @@ func TestPauseUntilRestored(t *testing.T) {
 		}
 		edit.Map(body, "metadata")["name"] = "x"
 		group, kind, _ := strings.Cut(c.kind, "/")
-		r := Ref{Group: group, Kind: kind}
+		r := worklist.Ref{Group: group, Kind: kind}
 		paused := PauseUntilRestored(Object{Ref: r, Body: body}, nil)
 		value := edit.Get(paused, strings.Fields(c.field)...)
 		if isPaused := value == true || value == "true"; isPaused != (c.field != "") || IsPausedUntilRestored(paused) != isPaused || IsPausedUntilRestored(body) {

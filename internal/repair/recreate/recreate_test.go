@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // parseObject builds an Object from JSON. Its resource is the plural of its kind.
@@ -23,7 +24,7 @@ func parseObject(t *testing.T, group, text string) Object {
 	kind, _ := body["kind"].(string)
 	namespace, _ := m["namespace"].(string)
 	name, _ := m["name"].(string)
-	return Object{Ref: Ref{Group: group, Version: "v1", Resource: strings.ToLower(kind) + "s", Kind: kind, Namespace: namespace, Name: name}, Body: body}
+	return Object{Ref: worklist.Ref{Group: group, Version: "v1", Resource: strings.ToLower(kind) + "s", Kind: kind, Namespace: namespace, Name: name}, Body: body}
 }
 
 func encoded(t *testing.T, body map[string]any) string {
@@ -146,8 +147,8 @@ func TestOrder(t *testing.T) {
 func TestLink(t *testing.T) {
 	o := parseObject(t, "", `{"kind":"Secret","metadata":{"name":"s","namespace":"a","ownerReferences":[
 		{"apiVersion":"db.example.com/v1","kind":"Database","name":"main","uid":"old"},{"apiVersion":"v1","kind":"ConfigMap","name":"gone","uid":"old"}]}}`)
-	gone, err := Link(o.Body, "a", func(w Ref) (string, bool, error) {
-		return "new", w == Ref{Group: "db.example.com", Version: "v1", Kind: "Database", Namespace: "a", Name: "main"}, nil
+	gone, err := Link(o.Body, "a", func(w worklist.Ref) (string, bool, error) {
+		return "new", w == worklist.Ref{Group: "db.example.com", Version: "v1", Kind: "Database", Namespace: "a", Name: "main"}, nil
 	})
 	if err != nil || cmp.Diff([]string{"ConfigMap/gone"}, gone) != "" {
 		t.Errorf("got missing owners %v, %v; want ConfigMap/gone", gone, err)
@@ -156,7 +157,7 @@ func TestLink(t *testing.T) {
 	if d := cmp.Diff(want, encoded(t, o.Body)); d != "" {
 		t.Error(d)
 	}
-	if _, err := Link(o.Body, "a", func(Ref) (string, bool, error) { return "", false, nil }); err != nil {
+	if _, err := Link(o.Body, "a", func(worklist.Ref) (string, bool, error) { return "", false, nil }); err != nil {
 		t.Fatal(err)
 	}
 	if d := cmp.Diff(`{"kind":"Secret","metadata":{"name":"s","namespace":"a"}}`, encoded(t, o.Body)); d != "" {

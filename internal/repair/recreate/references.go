@@ -6,17 +6,18 @@ import (
 
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // finder collects the references in an object. It recognizes them by the field names of Kubernetes' API
 // conventions, which custom resources follow too.
 type finder struct {
 	Object
-	found map[Need]importance
+	found map[worklist.Need]importance
 }
 
-func (f finder) add(n Need, level importance) {
-	if n == (Need{"", "ServiceAccount", n.Namespace, "default"}) || n == (Need{"", "ConfigMap", n.Namespace, "kube-root-ca.crt"}) {
+func (f finder) add(n worklist.Need, level importance) {
+	if n == (worklist.Need{Group: "", Kind: "ServiceAccount", Namespace: n.Namespace, Name: "default"}) || n == (worklist.Need{Group: "", Kind: "ConfigMap", Namespace: n.Namespace, Name: "kube-root-ca.crt"}) {
 		level = optional // every namespace gets them
 	}
 	if n.Name != "" {
@@ -27,39 +28,39 @@ func (f finder) add(n Need, level importance) {
 func (f finder) searchObject() {
 	spec := edit.Map(f.Body, "spec")
 	switch {
-	case f.isSnapshot(), f.isSnapshotContent(): // they no longer need the PVC
+	case f.IsSnapshot(), f.IsSnapshotContent(): // they no longer need the PVC
 		f.add(f.Definition().ID(), optional)
 		f.search("volumeSnapshotClassName", spec["volumeSnapshotClassName"], optional)
 	case f.Custom():
 		f.add(f.Definition().ID(), optional)
 		f.search("", f.Body, optional)
 	case isAccountToken(f.Object):
-		f.add(Need{"", "ServiceAccount", f.Namespace, accountOf(f.Object)}, expected)
-	case f.is("/ConfigMap", "/Secret", "/Endpoints", "discovery.k8s.io/EndpointSlice", "apps/ControllerRevision"):
+		f.add(worklist.Need{Group: "", Kind: "ServiceAccount", Namespace: f.Namespace, Name: accountOf(f.Object)}, expected)
+	case f.Is("/ConfigMap", "/Secret", "/Endpoints", "discovery.k8s.io/EndpointSlice", "apps/ControllerRevision"):
 	case f.IsDefinition():
 		f.search("", spec["conversion"], expected)
-	case f.is("/Service"):
+	case f.Is("/Service"):
 		if spec["selector"] == nil {
-			f.add(Need{"", "Endpoints", f.Namespace, f.Name}, optional)
+			f.add(worklist.Need{Group: "", Kind: "Endpoints", Namespace: f.Namespace, Name: f.Name}, optional)
 		}
-	case f.is("/PersistentVolumeClaim") && spec["volumeName"] != nil: // its data source is no longer needed
+	case f.Is("/PersistentVolumeClaim") && spec["volumeName"] != nil: // its data source is no longer needed
 		for _, field := range []string{"storageClassName", "volumeAttributesClassName"} {
 			f.search(field, spec[field], optional)
 		}
-	case f.is("/PersistentVolume"):
+	case f.Is("/PersistentVolume"):
 		f.search("", spec, optional)
 		f.search("csi", spec["csi"], expected)
-	case f.is("storage.k8s.io/StorageClass"):
+	case f.Is("storage.k8s.io/StorageClass"):
 		for key, name := range edit.Map(f.Body, "parameters") {
 			if strings.HasSuffix(key, "-secret-name") {
-				f.add(Need{"", "Secret", edit.Text(f.Body, "parameters", key+"space"), edit.Text(name)}, optional)
+				f.add(worklist.Need{Group: "", Kind: "Secret", Namespace: edit.Text(f.Body, "parameters", key+"space"), Name: edit.Text(name)}, optional)
 			}
 		}
-	case f.is("networking.k8s.io/Ingress"):
+	case f.Is("networking.k8s.io/Ingress"):
 		f.searchIngressAnnotations()
 		f.search("", spec, expected)
 	case f.Group == "admissionregistration.k8s.io" && spec["policyName"] != nil:
-		f.add(Need{f.Group, strings.TrimSuffix(f.Kind, "Binding"), "", edit.Text(spec, "policyName")}, expected)
+		f.add(worklist.Need{Group: f.Group, Kind: strings.TrimSuffix(f.Kind, "Binding"), Namespace: "", Name: edit.Text(spec, "policyName")}, expected)
 		f.search("configMapRef", spec["paramRef"], optional) // only the policy knows the kind
 	default:
 		f.search("", f.Body, expected)
@@ -71,7 +72,7 @@ func (f finder) searchIngressAnnotations() {
 	for key, value := range edit.Map(f.Body, "metadata", "annotations") {
 		if strings.HasSuffix(key, "-secret") {
 			parts := strings.Split(f.Namespace+"/"+edit.Text(value), "/")
-			f.add(Need{"", "Secret", parts[len(parts)-2], parts[len(parts)-1]}, optional)
+			f.add(worklist.Need{Group: "", Kind: "Secret", Namespace: parts[len(parts)-2], Name: parts[len(parts)-1]}, optional)
 		}
 	}
 }
@@ -123,19 +124,19 @@ func (f finder) addReference(field string, ref map[string]any, level importance)
 	group = cmp.Or(edit.Text(ref, "apiGroup"), edit.Text(ref, "group"), group)
 	switch {
 	case field == "csi":
-		f.add(Need{"storage.k8s.io", "CSIDriver", "", edit.Text(ref, "driver")}, optional)
+		f.add(worklist.Need{Group: "storage.k8s.io", Kind: "CSIDriver", Namespace: "", Name: edit.Text(ref, "driver")}, optional)
 	case name == "", field == "resourceClaims": // those have a name that is local to the pod
 	case field == "subjects" && f.Namespace != "" && namespace != f.Namespace: // it must not bring back another namespace
 	case kind == "":
 		f.addByNoun(field, namespace, name, level)
 	case kind == "ClusterRole":
-		f.add(Need{rbac, kind, "", name}, level)
+		f.add(worklist.Need{Group: worklist.RBACGroup, Kind: kind, Namespace: "", Name: name}, level)
 	case field == "roleRef", field == "scaleTargetRef":
-		f.add(Need{cmp.Or(group, f.Group), kind, namespace, name}, level)
+		f.add(worklist.Need{Group: cmp.Or(group, f.Group), Kind: kind, Namespace: namespace, Name: name}, level)
 	default: // the kind's scope and the default group are unknown
 		for _, g := range []string{group, cmp.Or(group, f.Group)} {
-			f.add(Need{g, kind, namespace, name}, optional)
-			f.add(Need{g, kind, "", name}, optional)
+			f.add(worklist.Need{Group: g, Kind: kind, Namespace: namespace, Name: name}, optional)
+			f.add(worklist.Need{Group: g, Kind: kind, Namespace: "", Name: name}, optional)
 		}
 	}
 }
@@ -176,9 +177,9 @@ func (f finder) addByNoun(field, namespace, name string, level importance) {
 		switch {
 		case !strings.HasSuffix(noun, k.noun) && !strings.HasSuffix(strings.TrimSuffix(noun, "s"), k.noun):
 		case !k.namespaced:
-			f.add(Need{k.group, k.kind, "", name}, level)
+			f.add(worklist.Need{Group: k.group, Kind: k.kind, Namespace: "", Name: name}, level)
 		case namespace != "":
-			f.add(Need{k.group, k.kind, namespace, name}, level)
+			f.add(worklist.Need{Group: k.group, Kind: k.kind, Namespace: namespace, Name: name}, level)
 		}
 	}
 }

@@ -79,24 +79,24 @@ const (
 // if it should be. If withChildren is true, objects that a controller creates are not skipped.
 func SkipReason(o Object, withChildren bool) Why {
 	switch {
-	case o.is("/Event", "events.k8s.io/Event", "coordination.k8s.io/Lease", "coordination.k8s.io/LeaseCandidate"),
-		o.is("certificates.k8s.io/CertificateSigningRequest", "certificates.k8s.io/PodCertificateRequest") && !o.Named,
-		o.is("storagemigration.k8s.io/StorageVersionMigration") && !o.Named,            // it would rewrite a whole resource again
-		o.isSnapshotContent() && o.Body["spec"] != nil && snapshotHandle(o.Body) == "", // it would take a new snapshot
+	case o.Is("/Event", "events.k8s.io/Event", "coordination.k8s.io/Lease", "coordination.k8s.io/LeaseCandidate"),
+		o.Is("certificates.k8s.io/CertificateSigningRequest", "certificates.k8s.io/PodCertificateRequest") && !o.Named,
+		o.Is("storagemigration.k8s.io/StorageVersionMigration") && !o.Named,            // it would rewrite a whole resource again
+		o.IsSnapshotContent() && o.Body["spec"] != nil && snapshotHandle(o.Body) == "", // it would take a new snapshot
 		o.Custom() && !o.Named && isOwnedBy(o, "Pod"),
-		o.is("/Endpoints") && !isManualEndpoints(o.Body),
-		o.is("discovery.k8s.io/EndpointSlice") && len(owners(o.Body, o.Namespace)) > 0:
+		o.Is("/Endpoints") && !isManualEndpoints(o.Body),
+		o.Is("discovery.k8s.io/EndpointSlice") && len(owners(o.Body, o.Namespace)) > 0:
 		return WhyEphemeral
-	case o.is("/Node", "storage.k8s.io/CSINode", "storage.k8s.io/VolumeAttachment", "storage.k8s.io/CSIStorageCapacity", "resource.k8s.io/ResourceSlice"),
-		o.is("/Pod") && edit.Get(o.Body, "metadata", "annotations", "kubernetes.io/config.mirror") != nil:
+	case o.Is("/Node", "storage.k8s.io/CSINode", "storage.k8s.io/VolumeAttachment", "storage.k8s.io/CSIStorageCapacity", "resource.k8s.io/ResourceSlice"),
+		o.Is("/Pod") && edit.Get(o.Body, "metadata", "annotations", "kubernetes.io/config.mirror") != nil:
 		return WhyNode
 	case isAccountToken(o) && (accountOf(o) == "" || isGeneratedToken(o.Name, accountOf(o))):
 		return WhyToken
 	case expiredBootstrapToken(o):
 		return WhyExpired
-	case o.is("/Secret") && o.Namespace == "kube-system" && o.Name == "kubeadm-certs" && !o.Named:
+	case o.Is("/Secret") && o.Namespace == "kube-system" && o.Name == "kubeadm-certs" && !o.Named:
 		return WhyUploadedKeys
-	case o.is("/ConfigMap") && o.Name == "kube-root-ca.crt", o.is("networking.k8s.io/IPAddress"), isDefaultAccount(o) && isUnmodifiedAccount(o.Body),
+	case o.Is("/ConfigMap") && o.Name == "kube-root-ca.crt", o.Is("networking.k8s.io/IPAddress"), isDefaultAccount(o) && isUnmodifiedAccount(o.Body),
 		edit.Get(o.Body, "metadata", "labels", "kube-aggregator.kubernetes.io/automanaged") != nil, isGeneratedProfile(o.Ref),
 		isTokenTracking(o) && !o.Named:
 		return WhyAutomatic
@@ -115,17 +115,17 @@ func SkipReason(o Object, withChildren bool) Why {
 // generate differently, such as passwords.
 func isRecreatedByController(o Object) bool {
 	return slices.ContainsFunc(owners(o.Body, o.Namespace), func(w owner) bool {
-		if o.is("/PersistentVolumeClaim", "/Secret", "/ConfigMap", "/Service") { // no built-in controller recreates their content
+		if o.Is("/PersistentVolumeClaim", "/Secret", "/ConfigMap", "/Service") { // no built-in controller recreates their content
 			return w.controller && w.Kind == "Pod"
 		}
 		builtIn := slices.Contains([]string{"apps", "batch", ""}, w.Group)
-		return w.controller && (builtIn || o.is("/Pod"))
+		return w.controller && (builtIn || o.Is("/Pod"))
 	})
 }
 
 // isTokenTracking reports whether o is the API server's record of when it began to track legacy tokens.
 func isTokenTracking(o Object) bool {
-	return o.is("/ConfigMap") && o.Namespace == "kube-system" && o.Name == "kube-apiserver-legacy-service-account-token-tracking"
+	return o.Is("/ConfigMap") && o.Namespace == "kube-system" && o.Name == "kube-apiserver-legacy-service-account-token-tracking"
 }
 
 // isManualEndpoints reports whether Endpoints were written by a user, for a Service without a
@@ -139,7 +139,7 @@ func isManualEndpoints(endpoints map[string]any) bool {
 // expiredBootstrapToken reports whether o is a kubeadm join token that has expired.
 // kube-controller-manager deletes such tokens as soon as it sees them.
 func expiredBootstrapToken(o Object) bool {
-	if !o.is("/Secret") || edit.Text(o.Body, "type") != "bootstrap.kubernetes.io/token" {
+	if !o.Is("/Secret") || edit.Text(o.Body, "type") != "bootstrap.kubernetes.io/token" {
 		return false
 	}
 	value, err := base64.StdEncoding.DecodeString(edit.Text(o.Body, "data", "expiration"))
@@ -151,16 +151,16 @@ func expiredBootstrapToken(o Object) bool {
 }
 
 func isFinished(o Object) bool {
-	if o.is("/Pod") {
+	if o.Is("/Pod") {
 		phase := edit.Text(o.Body, "status", "phase")
 		return phase == "Succeeded" || phase == "Failed"
 	}
-	return o.is("batch/Job") && slices.ContainsFunc(edit.List(o.Body, "status", "conditions"), func(c any) bool {
+	return o.Is("batch/Job") && slices.ContainsFunc(edit.List(o.Body, "status", "conditions"), func(c any) bool {
 		return edit.Text(c, "status") == "True" && (edit.Text(c, "type") == "Complete" || edit.Text(c, "type") == "Failed")
 	})
 }
 
-func isDefaultAccount(o Object) bool { return o.is("/ServiceAccount") && o.Name == "default" }
+func isDefaultAccount(o Object) bool { return o.Is("/ServiceAccount") && o.Name == "default" }
 
 func isUnmodifiedAccount(account map[string]any) bool {
 	return account["imagePullSecrets"] == nil && account["automountServiceAccountToken"] == nil &&
@@ -168,7 +168,7 @@ func isUnmodifiedAccount(account map[string]any) bool {
 }
 
 func isAccountToken(o Object) bool {
-	return o.is("/Secret") && edit.Text(o.Body, "type") == "kubernetes.io/service-account-token"
+	return o.Is("/Secret") && edit.Text(o.Body, "type") == "kubernetes.io/service-account-token"
 }
 
 func accountOf(token Object) string {

@@ -7,20 +7,16 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
-const snapshotGroup = "snapshot.storage.k8s.io"
-
-func (r Ref) isSnapshot() bool        { return r.is(snapshotGroup + "/VolumeSnapshot") }
-func (r Ref) isSnapshotContent() bool { return r.is(snapshotGroup + "/VolumeSnapshotContent") }
-
 // contentOf returns the VolumeSnapshotContent of a bound VolumeSnapshot. It is false for other objects.
-func contentOf(o Object) (Ref, bool) {
-	if !o.isSnapshot() {
-		return Ref{}, false
+func contentOf(o Object) (worklist.Ref, bool) {
+	if !o.IsSnapshot() {
+		return worklist.Ref{}, false
 	}
 	name := cmp.Or(edit.Text(o.Body, "status", "boundVolumeSnapshotContentName"), edit.Text(o.Body, "spec", "source", "volumeSnapshotContentName"))
-	return Ref{Group: snapshotGroup, Version: o.Version, Resource: "volumesnapshotcontents", Kind: "VolumeSnapshotContent", Name: name}, name != ""
+	return worklist.Ref{Group: worklist.SnapshotGroup, Version: o.Version, Resource: "volumesnapshotcontents", Kind: "VolumeSnapshotContent", Name: name}, name != ""
 }
 
 func snapshotHandle(content map[string]any) string {
@@ -28,11 +24,11 @@ func snapshotHandle(content map[string]any) string {
 }
 
 // SnapshotOf returns the PVC of which o is a usable VolumeSnapshot, and the time of its data in RFC 3339.
-func SnapshotOf(o Object) (claim Need, taken string, ok bool) {
+func SnapshotOf(o Object) (claim worklist.Need, taken string, ok bool) {
 	if _, bound := contentOf(o); !bound || edit.Get(o.Body, "status", "readyToUse") != true {
-		return Need{}, "", false
+		return worklist.Need{}, "", false
 	}
-	claim = Need{"", "PersistentVolumeClaim", o.Namespace, edit.Text(o.Body, "spec", "source", "persistentVolumeClaimName")}
+	claim = worklist.Need{Group: "", Kind: "PersistentVolumeClaim", Namespace: o.Namespace, Name: edit.Text(o.Body, "spec", "source", "persistentVolumeClaimName")}
 	return claim, edit.Text(o.Body, "status", "creationTime"), true
 }
 
@@ -43,7 +39,7 @@ func importSnapshot(o Object) {
 	switch {
 	case isBound:
 		setField(o.Body, edit.Object{"volumeSnapshotContentName": content.Name}, "spec", "source")
-	case o.isSnapshotContent():
+	case o.IsSnapshotContent():
 		setField(o.Body, edit.Object{"snapshotHandle": snapshotHandle(o.Body)}, "spec", "source")
 		setField(o.Body, "Retain", "spec", "deletionPolicy")
 		drop(o.Body, "spec", "volumeSnapshotRef", "uid")
@@ -85,12 +81,12 @@ func (t *dryRun) checkSnapshotContent(ctx context.Context, out *Tried, o Object)
 		Prepare(Object{Ref: content, Body: old})
 		setField(old, content.Name, "metadata", "name")
 		setField(old, edit.Object{"namespace": o.Namespace, "name": o.Name}, "spec", "volumeSnapshotRef")
-		out.related = append(out.related, Tried{Ref: content, Change: Created, Body: old})
+		out.related = append(out.related, Tried{Ref: content, Change: worklist.Created, Body: old})
 	}
 	return "", nil
 }
 
-func awaitsSnapshot(content map[string]any, snapshot Ref) bool {
+func awaitsSnapshot(content map[string]any, snapshot worklist.Ref) bool {
 	ref := edit.Map(content, "spec", "volumeSnapshotRef")
 	return ref["uid"] == nil && ref["namespace"] == snapshot.Namespace && ref["name"] == snapshot.Name
 }
@@ -98,7 +94,7 @@ func awaitsSnapshot(content map[string]any, snapshot Ref) bool {
 // isSameSnapshot reports whether a VolumeSnapshot or a content stands for the same data as the live one,
 // even if only one of them was imported.
 func isSameSnapshot(o Object, live map[string]any) bool {
-	if o.isSnapshotContent() {
+	if o.IsSnapshotContent() {
 		return snapshotHandle(o.Body) == snapshotHandle(live)
 	}
 	wanted, isBound := contentOf(o)

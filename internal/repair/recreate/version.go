@@ -7,14 +7,6 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// Definition returns the CRD that r's kind has if it is a custom resource.
-func (r Ref) Definition() Ref {
-	return Ref{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions", Kind: "CustomResourceDefinition", Name: r.Resource + "." + r.Group}
-}
-
-// IsDefinition reports whether r is a CRD.
-func (r Ref) IsDefinition() bool { return r.is("apiextensions.k8s.io/CustomResourceDefinition") }
-
 // UseVersionOf switches a custom resource to a version that a CRD serves, if its own is not served. The
 // API server does the same with stored objects, unless a conversion webhook is configured.
 func (o *Object) UseVersionOf(crd map[string]any) {

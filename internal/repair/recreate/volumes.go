@@ -18,7 +18,7 @@ func (o Object) usedClaims(candidates []string) []string {
 			out = append(out, name)
 		}
 	}
-	if !o.is("apps/StatefulSet") {
+	if !o.Is("apps/StatefulSet") {
 		return out
 	}
 	for _, t := range edit.List(o.Body, "spec", "volumeClaimTemplates") {
@@ -46,11 +46,11 @@ func Suspend(o Object, gone []string) (i18n.Text, bool) {
 	replicas, _ := number(spec["replicas"])
 	pause(o)
 	switch {
-	case o.hasReplicas():
+	case o.HasReplicas():
 		return i18n.New("undelete.note.held",
 			"starts with zero replicas, because the volume of %s is not restored and an empty one would look like data loss. To start it anyway: kubectl scale %s/%s -n %s --replicas=%d",
 			names, o.Resource, o.Name, o.Namespace, max(replicas, 1)), true
-	case o.isJob():
+	case o.IsJob():
 		return i18n.New("undelete.note.suspended", "is suspended, because the volume of %s is not restored", names), true
 	}
 	return i18n.New("undelete.note.waits", "waits for the PVC %s, whose volume is not restored", names), true
@@ -72,10 +72,4 @@ func float(v any) (float64, bool) {
 		return float64(n), true
 	}
 	return 0, false
-}
-
-// VolumeOf returns a PVC's volume. It returns false for an unbound PVC and for other objects.
-func VolumeOf(r Ref, body map[string]any) (Ref, bool) {
-	name := edit.Text(body, "spec", "volumeName")
-	return Ref{Version: "v1", Resource: "persistentvolumes", Kind: "PersistentVolume", Name: name}, r.is("/PersistentVolumeClaim") && name != ""
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
 
@@ -107,7 +108,7 @@ func (s *stored) add(key, value []byte) error {
 			s.mirrors = append(s.mirrors, pod)
 		}
 	case k.Resource == "configmaps" && strings.HasPrefix(k.Name, "kubelet-config"):
-		if data, err := kube.ConfigMap(value); err == nil && (s.kubeletConfig == "" || k.Name == "kubelet-config") {
+		if data, err := typed.ConfigMap(value); err == nil && (s.kubeletConfig == "" || k.Name == "kubelet-config") {
 			s.kubeletConfig = data["kubelet"]
 		}
 	}

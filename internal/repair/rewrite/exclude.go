@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 type exclusions struct {
@@ -42,7 +43,7 @@ func (e exclusions) Excludes(o recreate.Object) bool {
 }
 
 // CheckExclusions rejects a misspelled exclusion, which would let the objects through.
-func (e exclusions) CheckExclusions(source iter.Seq[recreate.Ref]) error {
+func (e exclusions) CheckExclusions(source iter.Seq[worklist.Ref]) error {
 	unknown := slices.Clone(e.homes)
 	for r := range source {
 		unknown = slices.DeleteFunc(unknown, func(name string) bool { return name == r.Home() })

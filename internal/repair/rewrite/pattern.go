@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Pattern matches the objects of a kind, or those with a name.
@@ -18,7 +19,7 @@ type Pattern struct {
 	typed string
 }
 
-func (p Pattern) matches(r recreate.Ref) bool {
+func (p Pattern) matches(r worklist.Ref) bool {
 	return p.kind.Matches(r) && cmp.Or(p.namespace, r.Namespace) == r.Namespace && cmp.Or(p.name, r.Name) == r.Name
 }
 
@@ -45,12 +46,12 @@ func ParsePatterns(flag string, values []string) (all Patterns, err error) {
 }
 
 // Match reports whether any pattern matches an object.
-func (all Patterns) Match(r recreate.Ref) bool {
+func (all Patterns) Match(r worklist.Ref) bool {
 	return slices.ContainsFunc(all, func(p Pattern) bool { return p.matches(r) })
 }
 
 // Check returns an error for a pattern that matches no object of a source, unless it is a known kind.
-func (all Patterns) Check(source iter.Seq[recreate.Ref]) error {
+func (all Patterns) Check(source iter.Seq[worklist.Ref]) error {
 	for _, p := range all {
 		_, isKind := p.kind.Builtin()
 		found := false

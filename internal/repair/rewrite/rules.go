@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/patch"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Options are the rules as the user typed them.
@@ -70,7 +71,7 @@ func New(o Options) (r Rules, err error) {
 // Effect is what the rules do to one object.
 type Effect struct {
 	// Ref is the object's new name.
-	recreate.Ref
+	worklist.Ref
 	// Rules are the mappings and patches that apply to it.
 	Rules []string `json:"rules"`
 	// Fields are the changed fields, apart from its namespace. For a Secret, only lengths are shown.
@@ -121,7 +122,7 @@ func (r Rules) CheckUsed(effects []Effect) error {
 }
 
 // CheckCollision returns an error if a selected object stays in a namespace that another one is mapped to.
-func (r Rules) CheckCollision(selected recreate.Ref) error {
+func (r Rules) CheckCollision(selected worklist.Ref) error {
 	name := selected.Home()
 	if old := r.namespaces.from[name]; old != "" && r.namespaces.to[name] == "" {
 		return i18n.Errorf("%s would merge two selected namespaces: add --exclude-namespace %s, or choose another name", r.namespaces.rule(old), name)
@@ -136,16 +137,16 @@ func (r Rules) MapsNamespaces() bool { return len(r.namespaces.to) > 0 }
 func (r Rules) StorageClasses() []string { return slices.Sorted(maps.Keys(r.classes.from)) }
 
 // Target returns the name that an object of the source gets.
-func (r Rules) Target(o recreate.Ref) recreate.Ref {
+func (r Rules) Target(o worklist.Ref) worklist.Ref {
 	id := move(o.ID(), r.namespaces.to)
 	o.Namespace, o.Name = id.Namespace, id.Name
 	return o
 }
 
 // Source is the inverse of Target.
-func (r Rules) Source(n recreate.Need) recreate.Need { return move(n, r.namespaces.from) }
+func (r Rules) Source(n worklist.Need) worklist.Need { return move(n, r.namespaces.from) }
 
-func move(n recreate.Need, names map[string]string) recreate.Need {
+func move(n worklist.Need, names map[string]string) worklist.Need {
 	if n.Group == "" && n.Kind == "Namespace" {
 		n.Name = cmp.Or(names[n.Name], n.Name)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 func object(t *testing.T, kind, text string) recreate.Object {
@@ -21,7 +22,7 @@ func object(t *testing.T, kind, text string) recreate.Object {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return recreate.Object{Ref: recreate.Ref{Kind: kind, Namespace: edit.Text(body, "metadata", "namespace"), Name: edit.Text(body, "metadata", "name")}, Body: body}
+	return recreate.Object{Ref: worklist.Ref{Kind: kind, Namespace: edit.Text(body, "metadata", "namespace"), Name: edit.Text(body, "metadata", "name")}, Body: body}
 }
 
 func mustNew(t *testing.T, o Options) Rules {
@@ -63,7 +64,7 @@ func TestHelmReleaseMoves(t *testing.T) {
 	w.Close()
 	record := object(t, "ConfigMap", `{"metadata":{"namespace":"a","name":"sh.helm.release.v1.web.v1"},"data":{"release":"`+base64.StdEncoding.EncodeToString(packed.Bytes())+`"}}`)
 	moved, _, err := mustNew(t, Options{Namespaces: []string{"a=b"}}).Apply(record)
-	if got := recreate.Installed(moved); err != nil || !slices.Contains(got, recreate.Need{Kind: "Secret", Namespace: "b", Name: "a"}) {
+	if got := recreate.Installed(moved); err != nil || !slices.Contains(got, worklist.Need{Kind: "Secret", Namespace: "b", Name: "a"}) {
 		t.Errorf("the release has %v, %v; want the Secret b/a", got, err)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/kube/inventory/ingest"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/test/apiserver"
@@ -191,7 +192,7 @@ func checkObjectEdits(t *testing.T, old, today, other []byte) {
 		"mutatingwebhookconfigurations/two": fmt.Sprintf(`"apiVersion":"admissionregistration.k8s.io/v1","kind":"MutatingWebhookConfiguration","webhooks":[
 			{"name":"own","clientConfig":{"caBundle":%s}},{"name":"ours","clientConfig":{"caBundle":%s}}]`, must(json.Marshal(other)), must(json.Marshal(old))),
 	} {
-		in.Add(kube.Root+key, []byte(`{"metadata":{"name":"x"},`+o+"}"))
+		ingest.Add(in, kube.Root+key, []byte(`{"metadata":{"name":"x"},`+o+"}"))
 	}
 	if len(Outdated(in, today)) != 2 || Outdated(in, slices.Concat(today, old)) != nil || Outdated(in, nil) != nil {
 		t.Error("want data to be outdated exactly if the hosts have none of its CAs")

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/kube/inventory/ingest"
 )
 
 const (
@@ -37,7 +38,7 @@ func boundClaim(attributes string) objects {
 func (all objects) inventory() *inventory.Inventory {
 	in := inventory.New()
 	for key, value := range all {
-		in.Add(key, []byte(value))
+		ingest.Add(in, key, []byte(value))
 	}
 	return in
 }

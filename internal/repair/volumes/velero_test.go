@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/kube/inventory/ingest"
 )
 
 // Velero has synced two backups from its bucket, the older one last.
@@ -17,10 +18,10 @@ func TestRestoresPicksTheBackupThatStartedLast(t *testing.T) {
 		{"december", "2025-12-25T00:00:00Z", "2025-12-26T10:00:00Z"},
 		{"november", "2025-11-28T00:00:00Z", "2025-12-26T10:00:05Z"},
 	} {
-		in.Add("/registry/velero.io/backups/velero/"+b.name, fmt.Appendf(nil, `{"apiVersion":"velero.io/v1","kind":"Backup",
+		ingest.Add(in, "/registry/velero.io/backups/velero/"+b.name, fmt.Appendf(nil, `{"apiVersion":"velero.io/v1","kind":"Backup",
 			"metadata":{"namespace":"velero","name":%q,"creationTimestamp":%q},
 			"status":{"phase":"Completed","startTimestamp":%q}}`, b.name, b.synced, b.started))
-		in.Add("/registry/velero.io/podvolumebackups/velero/"+b.name, fmt.Appendf(nil, `{"apiVersion":"velero.io/v1","kind":"PodVolumeBackup",
+		ingest.Add(in, "/registry/velero.io/podvolumebackups/velero/"+b.name, fmt.Appendf(nil, `{"apiVersion":"velero.io/v1","kind":"PodVolumeBackup",
 			"metadata":{"namespace":"velero","name":%[1]q,"creationTimestamp":%[2]q,"labels":{"velero.io/backup-name":%[1]q},"annotations":{"velero.io/pvc-name":"data"}},
 			"spec":{"pod":{"namespace":"shop"}},"status":{"phase":"Completed"}}`, b.name, b.synced))
 	}

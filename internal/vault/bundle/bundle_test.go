@@ -30,8 +30,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/internal/vault/collect"
 )
 
 // plane is a control plane with kubeadm's layout, under a root directory.
@@ -125,7 +126,7 @@ func stored(t *testing.T, o interface {
 	metav1.Object
 }) (string, []byte) {
 	t.Helper()
-	c, err := kube.NewCodec()
+	c, err := typed.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,14 +204,14 @@ func codes(notes []bundle.Note) []string {
 func (p *plane) want(b bundle.Bundle, d bundle.Data, want ...string) {
 	p.t.Helper()
 	slices.Sort(want)
-	if got := codes(bundle.Check(b, d)); !slices.Equal(got, want) {
+	if got := codes(bundle.Check(b, d, typed.LegacyToken)); !slices.Equal(got, want) {
 		p.t.Errorf("got %q, want %q", got, want)
 	}
 }
 
 func TestCollectAndCheck(t *testing.T) {
 	p := newPlane(t)
-	var r bundle.Reader
+	var r collect.Reader
 	key, value := stored(t, p.token(p.sa))
 	r.Add([]byte(key+"1"), p.encrypt("aescbc", "k1", key+"1", value))
 	r.Add([]byte(key+"2"), p.encrypt("aesgcm", "k2", key+"2", value))
@@ -224,7 +225,7 @@ func TestCollectAndCheck(t *testing.T) {
 	}
 
 	t.Run("missing or wrong keys", func(t *testing.T) {
-		var r bundle.Reader
+		var r collect.Reader
 		r.Add([]byte("/registry/secrets/a/b"), p.encrypt("aescbc", "k0", "", []byte("x")))
 		r.Add([]byte("/registry/secrets/a/c"), p.encrypt("aesgcm", "k2", "/registry/secrets/a/another", value)) // encrypted for another etcd key, so authentication fails
 		r.Add([]byte("/registry/secrets/a/d"), p.encrypt("kms", "vault", "", []byte("x")))
@@ -234,7 +235,7 @@ func TestCollectAndCheck(t *testing.T) {
 		other := newPlane(t)
 		other.write("/srv/keys/enc.conf", []byte("kind: EncryptionConfiguration\nresources: [{providers: [{aescbc: {keys: [{name: k0, secret: '!'}, {name: k1, secret: AAAA}]}}]}]"))
 		b := other.bundle()
-		if notes := bundle.Check(b, bundle.Data{}); len(notes) != 1 || notes[0].Code != bundle.BadEncryption || !b.Encryption().Has("aescbc", "k1") {
+		if notes := bundle.Check(b, bundle.Data{}, typed.LegacyToken); len(notes) != 1 || notes[0].Code != bundle.BadEncryption || !b.Encryption().Has("aescbc", "k1") {
 			t.Errorf("got notes %v and keys %v, want a note about k0, and the key k1", notes, b.Encryption().Names)
 		}
 	})
@@ -244,7 +245,7 @@ func TestCollectAndCheck(t *testing.T) {
 		d := good
 		d.Encrypted, d.Sealed = nil, nil
 		_, v := stored(t, p.token(p.sa))
-		token, err := kube.LegacyToken(v)
+		token, err := typed.LegacyToken(v)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -262,7 +263,7 @@ func TestCollectAndCheck(t *testing.T) {
 		d.Sealed = nil
 		p.want(b, d, "bundle-authority-key /etc/kubernetes/pki/ca.key", "bundle-file /srv/keys/enc.conf",
 			"bundle-encryption-key k1", "bundle-encryption-key k2", "bundle-encryption-key k3")
-		if left := codes(bundle.WithoutAbsent(bundle.Check(b, bundle.Data{}), []string{"/srv/keys", "/etc/kubernetes/pki/ca.key"})); len(left) != 0 {
+		if left := codes(bundle.WithoutAbsent(bundle.Check(b, bundle.Data{}, typed.LegacyToken), []string{"/srv/keys", "/etc/kubernetes/pki/ca.key"})); len(left) != 0 {
 			t.Errorf("got notes %q, want none after Absent", left)
 		}
 		p.authority("/etc/kubernetes/pki/ca", "kubernetes")

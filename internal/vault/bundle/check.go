@@ -13,15 +13,19 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
+// TokenReader returns the service account token in a stored Secret, or "" if it has none. It is a
+// parameter so that this package does not link the Kubernetes API types; see typed.LegacyToken.
+type TokenReader func(secret []byte) (string, error)
+
 // Check compares a bundle with the etcd data. It returns a note for everything that is missing or
 // does not match, including files that could not be collected.
-func Check(b Bundle, d Data) []Note {
+func Check(b Bundle, d Data, tokenIn TokenReader) []Note {
 	var notes []Note
 	for _, h := range b.Hosts {
 		notes = append(notes, h.Missing...)
 	}
 	keys, bad := b.readEncryption()
-	return slices.Concat(notes, b.checkControlPlane(), b.checkToken(d), bad, checkEncryption(keys, d), b.checkAccountKey(keys, d), b.checkAuthorities(d))
+	return slices.Concat(notes, b.checkControlPlane(), b.checkToken(d), bad, checkEncryption(keys, d), b.checkAccountKey(keys, d, tokenIn), b.checkAuthorities(d))
 }
 
 // checkControlPlane checks that the bundle has control plane files at all, and that each CA has
@@ -104,11 +108,11 @@ func checkEncryption(keys kube.Encryption, d Data) []Note {
 }
 
 // checkAccountKey checks that a key in the bundle verifies the data's service account tokens.
-func (b Bundle) checkAccountKey(keys kube.Encryption, d Data) []Note {
+func (b Bundle) checkAccountKey(keys kube.Encryption, d Data, tokenIn TokenReader) []Note {
 	tokens := slices.Clone(d.Tokens)
 	for _, e := range d.Sealed {
 		plain, _ := keys.Decrypt(e.Key, e.Value) // checkEncryption reports a key that fails
-		if token, _ := kube.LegacyToken(plain); token != "" && len(tokens) < maxTokens {
+		if token, _ := tokenIn(plain); token != "" && len(tokens) < MaxTokens {
 			tokens = append(tokens, token)
 		}
 	}

@@ -12,21 +12,21 @@ import (
 )
 
 // Data reads the identifying data of the control plane from a running member. It scans every
-// Kubernetes key if all is true, and otherwise only bundle.Prefixes. The result contains secrets.
+// Kubernetes key if all is true, and otherwise only dataPrefixes. The result contains secrets.
 func Data(ctx context.Context, cfg cluster.Config, member string, all bool) (bundle.Data, error) {
 	c, err := dial(ctx, cfg, member)
 	if err != nil {
 		return bundle.Data{}, err
 	}
 	defer c.Close()
-	prefixes := bundle.Prefixes()
+	prefixes := dataPrefixes()
 	if all {
 		prefixes = []string{"/registry/"}
 	}
 	if cfg.Profile().KeysInData {
 		prefixes = append(prefixes, bootstrap.Prefix)
 	}
-	var r bundle.Reader
+	var r Reader
 	for _, prefix := range prefixes {
 		if err := c.Each(ctx, prefix, func(k, v []byte) error { r.Add(k, v); return nil }); err != nil {
 			return bundle.Data{}, err

@@ -64,7 +64,7 @@ func Salvage(ctx context.Context, cfg cluster.Config, hostName, member, wal stri
 	}
 	defer func() { err = errors.Join(err, done(), removeLent(h.StatePath(), wal)) }()
 	image := filepath.Join(dir, "salvaged.db")
-	source := datadir.Source{DB: m.DB(), WALDir: cmp.Or(wal, m.WAL())}
+	source := cluster.MemberFiles{DB: m.DB(), WALDir: cmp.Or(wal, m.WAL())}
 	if err := diskspace.Check(dir, salvageBytes(source)); err != nil {
 		return info, i18n.Errorf("salvage %s: %w", member, err)
 	}
@@ -73,7 +73,7 @@ func Salvage(ctx context.Context, cfg cluster.Config, hostName, member, wal stri
 		return info, err
 	}
 	info.Salvage = &report
-	var r bundle.Reader
+	var r Reader
 	err = datadir.Each(ctx, image, 0, func(kv *mvccpb.KeyValue) error { r.Add(kv.Key, kv.Value); return nil })
 	if err != nil {
 		return info, err
@@ -90,7 +90,7 @@ func Salvage(ctx context.Context, cfg cluster.Config, hostName, member, wal stri
 }
 
 // salvageBytes estimates the space for a salvage: a work copy of the db, the image, and the WAL's entries.
-func salvageBytes(source datadir.Source) int64 {
+func salvageBytes(source cluster.MemberFiles) int64 {
 	need := int64(diskspace.WALBytes)
 	if db, err := os.Stat(source.DB); err == nil { // a WAL can be replayed without it
 		need += 2 * db.Size()

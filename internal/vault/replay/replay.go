@@ -56,7 +56,7 @@ type Result struct {
 }
 
 // Onto replays the log on a backup whose snapshot is at path. write turns a db and a WAL into the result.
-func (l Log) Onto(ctx context.Context, base catalog.Manifest, path string, write func(context.Context, datadir.Source) (datadir.Report, error)) (Result, error) {
+func (l Log) Onto(ctx context.Context, base catalog.Manifest, path string, write func(context.Context, cluster.MemberFiles) (datadir.Report, error)) (Result, error) {
 	db, err := datadir.ReadMetadata(ctx, path)
 	if err != nil {
 		return Result{}, err
@@ -64,7 +64,7 @@ func (l Log) Onto(ctx context.Context, base catalog.Manifest, path string, write
 	if l.Passed(db.ConsistentIndex, db.Revision) && !l.OrLater {
 		return Result{}, ErrTooNew
 	}
-	source, end := datadir.Source{DB: path, Until: l.Revision}, raftlog.Mark{At: base.Created}
+	source, end := cluster.MemberFiles{DB: path, Until: l.Revision}, raftlog.Mark{At: base.Created}
 	if l.Index > db.ConsistentIndex {
 		source.WALDir = filepath.Join(filepath.Dir(path), "log")
 		defer os.RemoveAll(source.WALDir)

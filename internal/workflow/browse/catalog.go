@@ -18,7 +18,7 @@ import (
 
 // served is one version of a resource.
 type served struct {
-	api.Resource
+	kube.Resource
 	Version string
 	Table   table.Kind
 	// Fields are the fields that a field selector may use, besides name and namespace.
@@ -121,7 +121,7 @@ func (c *catalog) addBuiltin(ctx context.Context, from *objects.Source, g apidis
 				c.addToDiscovery(g.Name, v.Version, r)
 				continue
 			}
-			known, ok := api.ByPath(kube.ResourcePath(g.Name, r.Resource))
+			known, ok := kube.ResourceAt(kube.ResourcePath(g.Name, r.Resource))
 			if !ok || known.Kind == "" || r.ResponseKind == nil {
 				continue
 			}
@@ -162,7 +162,7 @@ func (s served) canConvert(ctx context.Context, from *objects.Source) (bool, err
 
 func (c *catalog) addCustom(d crd) {
 	for _, v := range d.versions {
-		r := api.Resource{Group: d.group, Name: d.names.Plural, Kind: d.names.Kind, Namespaced: d.namespaced, Path: kube.ResourcePath(d.group, d.names.Plural)}
+		r := kube.Resource{Group: d.group, Name: d.names.Plural, Kind: d.names.Kind, Namespaced: d.namespaced, Path: kube.ResourcePath(d.group, d.names.Plural)}
 		scope := apidiscoveryv2.ScopeCluster
 		if d.namespaced {
 			scope = apidiscoveryv2.ScopeNamespace

@@ -26,7 +26,7 @@ type selector struct {
 
 // fieldsOf returns the field selectors that an API server supports for a built-in kind, besides
 // name and namespace (k8s.io/kubernetes pkg/apis/*/v1/conversion.go).
-func fieldsOf(r api.Resource) []string {
+func fieldsOf(r kube.Resource) []string {
 	switch r.Group + "/" + r.Name {
 	case "/pods":
 		return []string{"spec.nodeName", "spec.restartPolicy", "spec.schedulerName", "spec.serviceAccountName", "spec.hostNetwork", "status.phase", "status.podIP", "status.podIPs", "status.nominatedNodeName"}

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
@@ -56,9 +57,9 @@ func (c File) addLine(b []byte) error {
 const maxNamed = 20000
 
 // Items returns the items for a plan or, if they are too many, stores them and returns their list.
-func (c File) Items(all []recreate.Item) ([]recreate.Item, recreate.List, error) {
+func (c File) Items(all []worklist.Item) ([]worklist.Item, worklist.List, error) {
 	if len(all) <= maxNamed {
-		return all, recreate.List{}, nil
+		return all, worklist.List{}, nil
 	}
 	list, err := recreate.NewList(all, c.addLine)
 	return nil, list, err

@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/repair/rewrite"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -154,7 +155,7 @@ func (w *writer) isCalicoCopy(o objects.Object) (found bool) {
 
 // exportAll writes the manifests, and then rejects any rule that has matched nothing.
 func (w *writer) exportAll(ctx context.Context) error {
-	var names []recreate.Ref
+	var names []worklist.Ref
 	w.files, ctx = errgroup.WithContext(ctx)
 	w.files.SetLimit(2 * runtime.GOMAXPROCS(0))
 	err := w.source.Each(ctx, "", func(o objects.Object) error {

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/changes"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Query selects changes.
@@ -20,7 +20,7 @@ type Query struct {
 	// Since is the earliest time. By default that is an hour ago, or an hour before the end of the shipped log.
 	Since time.Time
 	// Objects selects the objects. If it is nil, all are selected.
-	Objects func(recreate.Ref) bool
+	Objects func(worklist.Ref) bool
 	// OnlyMember leaves out the shipped log, which takes longer to read.
 	OnlyMember bool
 	// Scratch is the directory for a copy of a backup. By default it is a temporary one.

@@ -20,8 +20,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -97,7 +97,7 @@ var born = time.Date(2026, 2, 3, 4, 5, 6, 0, time.UTC)
 
 func configMap(t testing.TB, namespace, name, data string) (key, value string) {
 	t.Helper()
-	c, err := kube.NewCodec()
+	c, err := typed.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // estimateTime sets the source's time to the newest renewal of any Lease. etcd stores no
@@ -13,7 +14,7 @@ import (
 func (s *Source) estimateTime(ctx context.Context) error {
 	var newest time.Time
 	err := s.Each(ctx, kube.Root+"leases/", func(o Object) error {
-		l, err := kube.ReadLease(o.Stored)
+		l, err := typed.ReadLease(o.Stored)
 		if o.Unreadable == nil && err == nil && l.Renewed.After(newest) {
 			newest, s.info.At = l.Renewed, l.Renewed
 		}

@@ -4,13 +4,14 @@ import (
 	"context"
 
 	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/kube/inventory/ingest"
 )
 
 // Inventory returns an inventory of all objects in the source.
 func (s *Source) Inventory(ctx context.Context) (*inventory.Inventory, error) {
 	in := inventory.New()
 	return in, s.Each(ctx, "", func(o Object) error {
-		in.Add(o.Key, o.Stored)
+		ingest.Add(in, o.Key, o.Stored)
 		return nil
 	})
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Object is one Kubernetes object as it is stored.
@@ -15,7 +15,7 @@ type Object struct {
 	// the key that an API server would use.
 	Key string
 	// Ref has the group, version and kind of the stored form. Version is empty for an unreadable object.
-	recreate.Ref
+	worklist.Ref
 	// Created and Modified are the revisions of the first and the last write. Modified is also the
 	// resourceVersion. They are 0 if the source does not record them.
 	Created, Modified int64
@@ -61,8 +61,8 @@ func fromKey(key string) (Object, bool) {
 	if !ok {
 		return Object{}, false
 	}
-	o := Object{Key: key, Ref: recreate.Ref{Namespace: place.Namespace, Name: place.Name}}
-	r, known := api.ByPath(place.Resource)
+	o := Object{Key: key, Ref: worklist.Ref{Namespace: place.Namespace, Name: place.Name}}
+	r, known := kube.ResourceAt(place.Resource)
 	switch {
 	case known:
 		o.Group, o.Resource, o.Kind = r.Group, r.Name, r.Kind

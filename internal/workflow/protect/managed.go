@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/repair/agentdeploy"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 )
 
@@ -51,7 +52,7 @@ func inspectManaged(ctx context.Context, fleet *rpc.Fleet, path, mode string) (s
 	cfg := clone(fleet.Config)
 	cfg.Managed.Agent = mode
 	agent := plan.Agent{Host: cfg.LocalHost()}
-	var deployed agentsetup.Deployed
+	var deployed agentdeploy.Deployed
 	switch mode {
 	case cluster.AgentSystemd:
 		if !canInstallUnit() {
@@ -61,7 +62,7 @@ func inspectManaged(ctx context.Context, fleet *rpc.Fleet, path, mode string) (s
 	case cluster.AgentManual:
 		agent.Facts, err = agentsetup.InspectDir(newSetup(cfg, path, nil).agentDir())
 	case cluster.AgentDeployment:
-		err = agentsetup.WithDeployed(ctx, cfg.Managed.Node(), func(_ context.Context, _ *client.Client, d agentsetup.Deployed) error {
+		err = agentdeploy.WithDeployed(ctx, cfg.Managed.Node(), func(_ context.Context, _ *client.Client, d agentdeploy.Deployed) error {
 			deployed, agent.Facts = d, deployedFacts(d)
 			return nil
 		})
@@ -137,7 +138,7 @@ func (s *Setup) gatherManagedFiles() {
 	case cluster.AgentSystemd:
 		s.secrets[agentsetup.PluginEnvFile] = agentsetup.PluginEnvironment()
 	case cluster.AgentDeployment:
-		s.secrets[podKubeconfig], s.secrets[agentsetup.RootsFile] = []byte(agentsetup.PodKubeconfig), s.trustedRoots()
+		s.secrets[podKubeconfig], s.secrets[agentdeploy.RootsFile] = []byte(agentdeploy.PodKubeconfig), s.trustedRoots()
 	}
 }
 
@@ -150,8 +151,8 @@ func (s *Setup) managedAgentConfig(cfg cluster.Config) cluster.Config {
 	case cluster.AgentManual:
 		m.StateDir = s.Config.LocalHost().StateDir
 	case cluster.AgentDeployment:
-		m.Server, m.Kubeconfig, m.Context = agentsetup.PodServer, s.agentPath(podKubeconfig), ""
-		cfg.Backup.Listen, cfg.Backup.StateDir, cfg.Backup.Scratch = fmt.Sprint(":", agentsetup.PodPort), "", ""
+		m.Server, m.Kubeconfig, m.Context = agentdeploy.PodServer, s.agentPath(podKubeconfig), ""
+		cfg.Backup.Listen, cfg.Backup.StateDir, cfg.Backup.Scratch = fmt.Sprint(":", agentdeploy.PodPort), "", ""
 		cfg.Drill, cfg.Hooks = cluster.Drill{}, cluster.Hooks{}
 	}
 	return cfg.WithManaged(m)
@@ -163,7 +164,7 @@ func (s *Setup) planManaged(caseName string) (plan.Plan, error) {
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	want := agentsetup.Deployment{Image: s.Config.Managed.Image, Files: map[string][]byte{}}
+	want := agentdeploy.Deployment{Image: s.Config.Managed.Image, Files: map[string][]byte{}}
 	for _, f := range files {
 		if len(f.Data) > 0 { // an empty file is a retired key
 			want.Files[filepath.Base(f.Path)] = f.Data

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/repair/agentdeploy"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 )
 
@@ -66,7 +67,7 @@ func awaitDeployment(ctx context.Context, n cluster.Node) (err error) {
 	for range wait.UpTo(ctx, readyTimeout, 2*time.Second) {
 		var ready bool
 		var failure error
-		err = agentsetup.WithDeployed(ctx, n, func(ctx context.Context, c *client.Client, d agentsetup.Deployed) error {
+		err = agentdeploy.WithDeployed(ctx, n, func(ctx context.Context, c *client.Client, d agentdeploy.Deployed) error {
 			ready, failure = d.Ready, d.StartFailure(ctx, c)
 			return nil
 		})

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/repair/agentdeploy"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -21,7 +22,7 @@ import (
 const podKubeconfig = "kubeconfig"
 
 // deployedFacts describes a Deployment like an agent on a host, so that its keys and settings are kept in the same way.
-func deployedFacts(d agentsetup.Deployed) agentsetup.Facts {
+func deployedFacts(d agentdeploy.Deployed) agentsetup.Facts {
 	f := agentsetup.Facts{Files: map[string]bundle.File{}, Status: agentsetup.Status{Started: d.Intact}}
 	for name, data := range d.Files {
 		f.Files[onHosts(name)] = bundle.File{Data: data}
@@ -33,7 +34,7 @@ func deployedFacts(d agentsetup.Deployed) agentsetup.Facts {
 }
 
 // prepareDeployment checks that a pod can work with the settings, and selects what Upload stages.
-func (s *Setup) prepareDeployment(a *plan.ManagedAgent, want agentsetup.Deployment) error {
+func (s *Setup) prepareDeployment(a *plan.ManagedAgent, want agentdeploy.Deployment) error {
 	if want.Image == "" {
 		return workflow.Usage(i18n.Errorf("the Deployment needs an image: copy Salvor's to your registry, and pass it with --image"))
 	}
@@ -82,7 +83,7 @@ func (s *Setup) dropPodSettings() {
 func (s *Setup) trustedRoots() []byte {
 	roots := mergeCertificates(os.Getenv("SSL_CERT_FILE"), "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem")
 	if len(roots) == 0 {
-		return s.installedKey(agentsetup.RootsFile)
+		return s.installedKey(agentdeploy.RootsFile)
 	}
 	return roots
 }
@@ -104,9 +105,9 @@ func mergeCertificates(paths ...string) (merged []byte) {
 
 // CopySecret makes private copies of the files in the Deployment's Secret. It runs in the init container.
 func CopySecret() error {
-	mounted, err := agentsetup.InspectDir(agentsetup.SecretDir)
+	mounted, err := agentsetup.InspectDir(agentdeploy.SecretDir)
 	if err == nil && len(mounted.Files) == 0 {
-		return i18n.Errorf("%s: %w", agentsetup.SecretDir, fs.ErrNotExist)
+		return i18n.Errorf("%s: %w", agentdeploy.SecretDir, fs.ErrNotExist)
 	}
 	for path, f := range mounted.Files {
 		err = errors.Join(err, durable.WriteFile(onHosts(filepath.Base(path)), f.Data, 0o600))

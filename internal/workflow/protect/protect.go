@@ -20,7 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
-	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+	"github.com/salvor-project/salvor/internal/repair/agentdeploy"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/s3"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
@@ -74,7 +74,7 @@ type Setup struct {
 	// installed is the configuration of one installed agent, if there is any.
 	installed cluster.Config
 	// deployed is the agent in a managed cluster, if it runs as a Deployment.
-	deployed agentsetup.Deployed
+	deployed agentdeploy.Deployed
 	// foundSigners are the verification keys that new targets already have.
 	foundSigners []string
 	// unsaved has the key files to write on this machine, by path.

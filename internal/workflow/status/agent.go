@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+	"github.com/salvor-project/salvor/internal/repair/agentdeploy"
 	"github.com/salvor-project/salvor/internal/workflow/protect"
 )
 
@@ -36,7 +36,7 @@ func checkAgent(ctx context.Context, cfg cluster.Config, configPath string, last
 }
 
 func checkDeployment(ctx context.Context, api cluster.Node) (Check, error) {
-	switch exists, ready, err := agentsetup.DeploymentReady(ctx, api); {
+	switch exists, ready, err := agentdeploy.DeploymentReady(ctx, api); {
 	case err != nil:
 		return Check{}, err
 	case !exists:

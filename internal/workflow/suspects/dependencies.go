@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 const rbacGroup = "rbac.authorization.k8s.io"
@@ -20,9 +21,9 @@ const rbacGroup = "rbac.authorization.k8s.io"
 // dependencies are the objects that a link depends on. They include those that it depended on before a change.
 type dependencies struct {
 	// users has an entry for each object, with the workloads that read it or are subject to it.
-	users map[recreate.Need][]recreate.Ref
+	users map[worklist.Need][]worklist.Ref
 	// rejects has the objects that keep those workloads from creating pods.
-	rejects map[recreate.Need]bool
+	rejects map[worklist.Need]bool
 	// onlyMissing is true if the link is broken because the objects do not exist.
 	onlyMissing bool
 	// errors are what the link and its pods report.
@@ -35,18 +36,18 @@ type finder struct {
 	// former has the versions of the objects before and after each change.
 	former []recreate.Object
 	// list returns the live objects of a collection. After a failure it returns none.
-	list func(recreate.Ref) []recreate.Object
+	list func(worklist.Ref) []recreate.Object
 	err  error
 }
 
 // newFinder returns a finder that has the dependencies of the link in a question.
 func newFinder(ctx context.Context, cfg cluster.Config, api *rpc.Host, q Question, all []changes.Change) *finder {
-	f := &finder{dependencies: dependencies{users: map[recreate.Need][]recreate.Ref{}, rejects: map[recreate.Need]bool{}, errors: []string{q.Link.Why.String()}}}
+	f := &finder{dependencies: dependencies{users: map[worklist.Need][]worklist.Ref{}, rejects: map[worklist.Need]bool{}, errors: []string{q.Link.Why.String()}}}
 	for _, c := range all {
 		f.former = append(f.former, c.Versions()...)
 	}
-	lists := map[recreate.Ref][]recreate.Object{}
-	f.list = func(r recreate.Ref) []recreate.Object {
+	lists := map[worklist.Ref][]recreate.Object{}
+	f.list = func(r worklist.Ref) []recreate.Object {
 		if _, known := lists[r]; !known && f.err == nil {
 			lists[r], f.err = listObjects(ctx, cfg, api, r)
 		}
@@ -59,7 +60,7 @@ func newFinder(ctx context.Context, cfg cluster.Config, api *rpc.Host, q Questio
 }
 
 // listObjects returns a collection, or the object that r names.
-func listObjects(ctx context.Context, cfg cluster.Config, api *rpc.Host, r recreate.Ref) (all []recreate.Object, err error) {
+func listObjects(ctx context.Context, cfg cluster.Config, api *rpc.Host, r worklist.Ref) (all []recreate.Object, err error) {
 	path := r.Collection()
 	if r.Name != "" {
 		path += "?fieldSelector=metadata.name%3D" + r.Name
@@ -74,16 +75,16 @@ func listObjects(ctx context.Context, cfg cluster.Config, api *rpc.Host, r recre
 	return all, err
 }
 
-func collection(group, kind, namespace string) recreate.Ref {
-	return recreate.Ref{Group: group, Version: "v1", Resource: strings.ToLower(kind) + "s", Kind: kind, Namespace: namespace}
+func collection(group, kind, namespace string) worklist.Ref {
+	return worklist.Ref{Group: group, Version: "v1", Resource: strings.ToLower(kind) + "s", Kind: kind, Namespace: namespace}
 }
 
 // versions returns the live and the former versions of the objects in a collection, or of the one that r names.
-func (f *finder) versions(r recreate.Ref) []recreate.Object {
+func (f *finder) versions(r worklist.Ref) []recreate.Object {
 	return slices.Concat(f.list(r), f.formerOf(r))
 }
 
-func (f *finder) formerOf(r recreate.Ref) (all []recreate.Object) {
+func (f *finder) formerOf(r worklist.Ref) (all []recreate.Object) {
 	for _, o := range f.former {
 		if o.Group == r.Group && o.Kind == r.Kind && cmp.Or(r.Namespace, o.Namespace) == o.Namespace && cmp.Or(r.Name, o.Name) == o.Name {
 			all = append(all, o)
@@ -92,7 +93,7 @@ func (f *finder) formerOf(r recreate.Ref) (all []recreate.Object) {
 	return all
 }
 
-func (f *finder) add(n recreate.Need, users ...recreate.Ref) {
+func (f *finder) add(n worklist.Need, users ...worklist.Ref) {
 	f.users[n] = append(f.users[n], users...)
 }
 
@@ -106,8 +107,8 @@ func (f *finder) addLink(q Question) {
 	case q.Link.InAPI:
 		f.addLostBindings(q.Facts)
 	case name == cluster.LinkControllers:
-		f.addPermissions(recreate.Need{Kind: "User", Name: "system:kube-controller-manager"})
-		f.addPermissions(recreate.Need{Kind: "User", Name: "system:kube-scheduler"})
+		f.addPermissions(worklist.Need{Kind: "User", Name: "system:kube-controller-manager"})
+		f.addPermissions(worklist.Need{Kind: "User", Name: "system:kube-scheduler"})
 	case name == cluster.LinkDNS:
 		f.addDNS(q.Facts)
 	case name == cluster.LinkDiscovery:
@@ -125,7 +126,7 @@ func (f *finder) addLostBindings(facts cluster.Facts) {
 			lost = append(slices.Clip(lost), cluster.AdminsBinding())
 		}
 		for _, b := range lost {
-			f.add(recreate.Need{Group: rbacGroup, Kind: "ClusterRoleBinding", Name: b.Name})
+			f.add(worklist.Need{Group: rbacGroup, Kind: "ClusterRoleBinding", Name: b.Name})
 		}
 	}
 }
@@ -205,7 +206,7 @@ func hasLabels(pod, selector map[string]any) bool {
 }
 
 // addWorkload adds a workload, what its pods refer to, their permissions, and what rejects them.
-func (f *finder) addWorkload(r recreate.Ref) {
+func (f *finder) addWorkload(r worklist.Ref) {
 	if _, isAdded := f.users[r.ID()]; isAdded {
 		return
 	}
@@ -214,7 +215,7 @@ func (f *finder) addWorkload(r recreate.Ref) {
 		for _, n := range recreate.Needs(o) {
 			f.add(n.Need, r)
 		}
-		account := recreate.Need{Kind: "ServiceAccount", Namespace: r.Namespace, Name: cmp.Or(edit.Text(o.PodSpec(), "serviceAccountName"), "default")}
+		account := worklist.Need{Kind: "ServiceAccount", Namespace: r.Namespace, Name: cmp.Or(edit.Text(o.PodSpec(), "serviceAccountName"), "default")}
 		f.add(account, r)
 		f.addPermissions(account, r)
 	}
@@ -228,7 +229,7 @@ func (f *finder) addWorkload(r recreate.Ref) {
 // eventRepeats is more than the longest pause of a controller between two attempts to create a pod.
 const eventRepeats = 20 * time.Minute
 
-func isCurrentEventOf(event recreate.Object, workload recreate.Ref, now time.Time) bool {
+func isCurrentEventOf(event recreate.Object, workload worklist.Ref, now time.Time) bool {
 	kind, name := edit.Text(event.Body, "involvedObject", "kind"), edit.Text(event.Body, "involvedObject", "name")
 	if kind == "ReplicaSet" { // it is named after its Deployment and a hash
 		kind, name = "Deployment", name[:max(0, strings.LastIndex(name, "-"))]
@@ -243,9 +244,9 @@ func timeOf(v any, path ...string) time.Time {
 }
 
 // addPermissions adds the bindings of a user or a service account, and their roles.
-func (f *finder) addPermissions(subject recreate.Need, users ...recreate.Ref) {
+func (f *finder) addPermissions(subject worklist.Need, users ...worklist.Ref) {
 	hasChangedRole := slices.ContainsFunc(f.former, func(o recreate.Object) bool { return o.Group == rbacGroup && strings.HasSuffix(o.Kind, "Role") })
-	for _, r := range []recreate.Ref{collection(rbacGroup, "ClusterRoleBinding", ""), collection(rbacGroup, "RoleBinding", cmp.Or(subject.Namespace, "kube-system"))} {
+	for _, r := range []worklist.Ref{collection(rbacGroup, "ClusterRoleBinding", ""), collection(rbacGroup, "RoleBinding", cmp.Or(subject.Namespace, "kube-system"))} {
 		bindings := f.formerOf(r)
 		if hasChangedRole { // otherwise the unchanged bindings lead to no change
 			bindings = f.versions(r)
@@ -254,7 +255,7 @@ func (f *finder) addPermissions(subject recreate.Need, users ...recreate.Ref) {
 			if !binds(b, subject) {
 				continue
 			}
-			role := recreate.Need{Group: rbacGroup, Kind: edit.Text(b.Body, "roleRef", "kind"), Name: edit.Text(b.Body, "roleRef", "name")}
+			role := worklist.Need{Group: rbacGroup, Kind: edit.Text(b.Body, "roleRef", "kind"), Name: edit.Text(b.Body, "roleRef", "name")}
 			if role.Kind == "Role" {
 				role.Namespace = b.Namespace
 			}
@@ -264,7 +265,7 @@ func (f *finder) addPermissions(subject recreate.Need, users ...recreate.Ref) {
 	}
 }
 
-func binds(binding recreate.Object, subject recreate.Need) bool {
+func binds(binding recreate.Object, subject worklist.Need) bool {
 	return slices.ContainsFunc(edit.List(binding.Body, "subjects"), func(s any) bool {
 		inNamespace := subject.Namespace == "" || cmp.Or(edit.Text(s, "namespace"), binding.Namespace) == subject.Namespace
 		return edit.Text(s, "kind") == subject.Kind && edit.Text(s, "name") == subject.Name && inNamespace
@@ -272,7 +273,7 @@ func binds(binding recreate.Object, subject recreate.Need) bool {
 }
 
 // addRejecting adds the changed objects that a controller's failure to create a pod points at.
-func (f *finder) addRejecting(workload recreate.Ref, message string) {
+func (f *finder) addRejecting(workload worklist.Ref, message string) {
 	f.errors = append(f.errors, message)
 	for _, o := range f.former {
 		if isNamedBy(o, workload.Namespace, message) {

@@ -11,13 +11,14 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // hypothesis is a set of changes that one command has made, newest first.
 type hypothesis struct {
 	changes []changes.Change
 	// workloads depend on the changed objects.
-	workloads []recreate.Ref
+	workloads []worklist.Ref
 	// isBlamed is true if an error points at one of the changes.
 	isBlamed bool
 }
@@ -46,7 +47,7 @@ func (h hypothesis) text() i18n.Text {
 // hypotheses groups the changes to the dependencies by command. Those that an error points at come first, and
 // otherwise the newest. list is newest first. If asOne is true, all of them are known to be at fault.
 func (f *finder) hypotheses(list []changes.Change, asOne bool) (all []hypothesis) {
-	index, deleted := map[string]int{}, map[recreate.Need]bool{}
+	index, deleted := map[string]int{}, map[worklist.Need]bool{}
 	for _, c := range list {
 		id := c.Object.ID()
 		isEarlierDeletion := c.Action == changes.Deleted && deleted[id]
@@ -92,7 +93,7 @@ func (d *dependencies) canBreak(c changes.Change) bool {
 // addDeletedAlong adds what `kubectl delete --all`, or the deletion of a namespace, has taken with a dependency.
 // It leaves out the objects that have been created again.
 func (f *finder) addDeletedAlong(h *hypothesis, list []changes.Change) {
-	own, seen := slices.Clone(h.changes), map[recreate.Need]bool{}
+	own, seen := slices.Clone(h.changes), map[worklist.Need]bool{}
 	for _, c := range list {
 		takesAlong := func(x changes.Change) bool {
 			sameCollection := x.Object.Resource == c.Object.Resource && x.Object.Namespace == c.Object.Namespace && x.Object.Kind != "Namespace"
@@ -129,13 +130,13 @@ const provenAfter = time.Hour
 // isLikely reports whether a hypothesis is worth an undo. Without an error that points at it, the link must not have
 // worked with it. Otherwise the restart that follows the undo could cure the link, and a good change would stay undone.
 func (f *finder) isLikely(h hypothesis, worksElsewhere bool, now time.Time) bool {
-	return h.isBlamed || !worksElsewhere && !slices.ContainsFunc(h.workloads, func(w recreate.Ref) bool {
+	return h.isBlamed || !worksElsewhere && !slices.ContainsFunc(h.workloads, func(w worklist.Ref) bool {
 		return f.hasReadyPod(w, h.changes[0].At, now.Add(-provenAfter))
 	})
 }
 
 // hasReadyPod reports whether a pod of a workload was started after one time, and has been ready since before another.
-func (f *finder) hasReadyPod(workload recreate.Ref, startedAfter, readyBefore time.Time) bool {
+func (f *finder) hasReadyPod(workload worklist.Ref, startedAfter, readyBefore time.Time) bool {
 	if !startedAfter.Before(readyBefore) {
 		return false
 	}

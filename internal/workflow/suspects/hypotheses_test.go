@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 type fields = map[string]any
@@ -15,7 +16,7 @@ var now = time.Date(2027, time.January, 6, 12, 0, 0, 0, time.UTC)
 func ago(d time.Duration) string { return now.Add(-d).Format(time.RFC3339) }
 
 func TestAChangeThatHasWorkedNeedsAnError(t *testing.T) {
-	workload := recreate.Ref{Kind: "DaemonSet", Namespace: "kube-system", Name: "network"}
+	workload := worklist.Ref{Kind: "DaemonSet", Namespace: "kube-system", Name: "network"}
 	for name, c := range map[string]struct {
 		app, ready                   string
 		age, readyFor                time.Duration
@@ -29,14 +30,14 @@ func TestAChangeThatHasWorkedNeedsAnError(t *testing.T) {
 		"the pod is of another workload": {app: "web", ready: "True", age: 19 * time.Hour, readyFor: 18 * time.Hour, want: true},
 		"the link works on another node": {worksElsewhere: true},
 	} {
-		f := finder{list: func(r recreate.Ref) []recreate.Object {
+		f := finder{list: func(r worklist.Ref) []recreate.Object {
 			if r == workload {
 				return []recreate.Object{{Ref: r, Body: fields{"spec": fields{"selector": fields{"matchLabels": fields{"app": "network"}}}}}}
 			}
 			return []recreate.Object{{Ref: r, Body: fields{"metadata": fields{"labels": fields{"app": c.app}}, "status": fields{"startTime": ago(c.age),
 				"conditions": []any{fields{"type": "Ready", "status": c.ready, "lastTransitionTime": ago(c.readyFor)}}}}}}
 		}}
-		h := hypothesis{changes: []changes.Change{{At: now.Add(-20 * time.Hour)}}, workloads: []recreate.Ref{workload}, isBlamed: c.blamed}
+		h := hypothesis{changes: []changes.Change{{At: now.Add(-20 * time.Hour)}}, workloads: []worklist.Ref{workload}, isBlamed: c.blamed}
 		if got := f.isLikely(h, c.worksElsewhere, now); got != c.want {
 			t.Errorf("%s: an undo is offered: %v, want %v", name, got, c.want)
 		}
@@ -54,7 +55,7 @@ func TestOnlyAWorkloadsOwnRecentEventCounts(t *testing.T) {
 		{"coredns-autoscaler-5d78c9869d", time.Minute, false},
 	} {
 		event := recreate.Object{Body: fields{"involvedObject": fields{"kind": "ReplicaSet", "name": c.replicaSet}, "lastTimestamp": ago(c.age)}}
-		if got := isCurrentEventOf(event, recreate.Ref{Kind: "Deployment", Name: "coredns"}, now); got != c.want {
+		if got := isCurrentEventOf(event, worklist.Ref{Kind: "Deployment", Name: "coredns"}, now); got != c.want {
 			t.Errorf("the event of %s, %s ago, counts: %v, want %v", c.replicaSet, c.age, got, c.want)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 const (
@@ -16,15 +17,15 @@ const (
 // batcher reads the picked objects for the dry run, a few at a time.
 type batcher struct {
 	*choice
-	remaining []recreate.Ref
+	remaining []worklist.Ref
 	perKind   map[string]int
 	// lastDefinition is the CRD that was read last. Objects of one kind follow each other.
 	lastDefinition Decoded
 }
 
 // next returns the next objects, and the picked ones that they refer to.
-func (b *batcher) next(ctx context.Context) (batch []recreate.Object, coming []recreate.Ref, err error) {
-	seen := map[recreate.Need]bool{}
+func (b *batcher) next(ctx context.Context) (batch []recreate.Object, coming []worklist.Ref, err error) {
+	seen := map[worklist.Need]bool{}
 	for size := 0; len(b.remaining) > 0 && size < batchBytes; b.remaining = b.remaining[1:] {
 		o, err := b.read(ctx, b.remaining[0].ID())
 		if err != nil {
@@ -45,7 +46,7 @@ func (b *batcher) next(ctx context.Context) (batch []recreate.Object, coming []r
 }
 
 // read returns a picked object, ready to be created.
-func (b *batcher) read(ctx context.Context, n recreate.Need) (Decoded, error) {
+func (b *batcher) read(ctx context.Context, n worklist.Need) (Decoded, error) {
 	i := b.index[b.wanted.Rules.Source(n)]
 	o, err := b.pool.get(ctx, b.pool.entries[i])
 	class := recreate.ClassOf(o.Object)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/repair/rewrite"
 )
 
@@ -24,7 +25,7 @@ type choice struct {
 	pool   Pool
 	wanted Wanted
 	// index and records locate entries in the pool. roles has an element for each entry.
-	index   map[recreate.Need]int
+	index   map[worklist.Need]int
 	records map[recreate.Release][]int
 	roles   []role
 	// queue holds the entries that are needed, but have not been read yet.
@@ -38,20 +39,20 @@ type choice struct {
 
 	// The fields above use the objects' names in the source, and those below their names in the target.
 
-	named, excluded, patched map[recreate.Need]bool
-	held                     map[recreate.Need]recreate.Hazard
+	named, excluded, patched map[worklist.Need]bool
+	held                     map[worklist.Need]recreate.Hazard
 	// snapshots has the newest selected snapshot of each PVC.
-	snapshots map[recreate.Need]snapshot
+	snapshots map[worklist.Need]snapshot
 	effects   []rewrite.Effect
 	selected  []recreate.Selected
 	skipped   []recreate.Tried
 }
 
 func newChoice(p Pool, w Wanted) *choice {
-	c := &choice{pool: p, wanted: w, index: make(map[recreate.Need]int, len(p.entries)), records: map[recreate.Release][]int{},
-		roles: make([]role, len(p.entries)), named: map[recreate.Need]bool{}, definitions: map[string]bool{}, namespaces: map[string]bool{},
-		releases: map[recreate.Release]bool{}, calicoKinds: map[string]bool{}, excluded: map[recreate.Need]bool{}, patched: map[recreate.Need]bool{},
-		held: map[recreate.Need]recreate.Hazard{}, snapshots: map[recreate.Need]snapshot{}}
+	c := &choice{pool: p, wanted: w, index: make(map[worklist.Need]int, len(p.entries)), records: map[recreate.Release][]int{},
+		roles: make([]role, len(p.entries)), named: map[worklist.Need]bool{}, definitions: map[string]bool{}, namespaces: map[string]bool{},
+		releases: map[recreate.Release]bool{}, calicoKinds: map[string]bool{}, excluded: map[worklist.Need]bool{}, patched: map[worklist.Need]bool{},
+		held: map[worklist.Need]recreate.Hazard{}, snapshots: map[worklist.Need]snapshot{}}
 	for i, e := range p.entries {
 		c.index[e.ID()] = i
 		if e.Group == recreate.CalicoStorage {
@@ -65,12 +66,12 @@ func newChoice(p Pool, w Wanted) *choice {
 }
 
 // has reports whether an object is selected.
-func (c *choice) has(n recreate.Need) bool {
+func (c *choice) has(n worklist.Need) bool {
 	i, found := c.index[n]
 	return found && c.roles[i] >= requested
 }
 
-func (c *choice) need(n recreate.Need) {
+func (c *choice) need(n worklist.Need) {
 	if i, found := c.index[n]; found && c.roles[i] == unselected {
 		c.queue = append(c.queue, i)
 	}
@@ -217,6 +218,6 @@ func (c *choice) belongs(o Decoded) bool {
 	if o.IsClusterBinding() {
 		return c.wanted.AllIn != "" && c.wanted.Labels == "" && recreate.GrantsOnlyTo(o.Object, c.wanted.namespaces()...)
 	}
-	service := recreate.Need{Kind: "Service", Namespace: o.Namespace, Name: o.Labels()["kubernetes.io/service-name"]}
+	service := worklist.Need{Kind: "Service", Namespace: o.Namespace, Name: o.Labels()["kubernetes.io/service-name"]}
 	return c.has(service) || slices.ContainsFunc(recreate.Owners(o.Object), c.has)
 }

@@ -2,11 +2,12 @@ package undelete
 
 import (
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // snapshot is a VolumeSnapshot with the time of its data.
 type snapshot struct {
-	id    recreate.Need
+	id    worklist.Need
 	taken string
 }
 
@@ -34,7 +35,7 @@ func (c *choice) hazardOf(o recreate.Object) recreate.Hazard {
 
 // isReleased reports whether the user accepts an object's hazard. A PVC and its volume are released together.
 func (c *choice) isReleased(o recreate.Object) bool {
-	partner, isBound := recreate.VolumeOf(o.Ref, o.Body)
+	partner, isBound := worklist.VolumeOf(o.Ref, o.Body)
 	if o.IsVolume() {
 		partner, isBound = recreate.ClaimOf(o.Body)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/repair/rewrite"
 )
 
@@ -26,7 +27,7 @@ func TestPickForAnotherCluster(t *testing.T) {
 		"pv deploy/server": "disk: data: hook: server: inject: web: owned:",
 	} {
 		patterns, err := rewrite.ParsePatterns("--release", strings.Fields(release))
-		picked, pickErr := p.Pick(t.Context(), Wanted{All: true, Target: Target{recreate.Copy, OtherCluster}, Release: patterns})
+		picked, pickErr := p.Pick(t.Context(), Wanted{All: true, Target: Target{worklist.Copy, OtherCluster}, Release: patterns})
 		if err = errors.Join(err, pickErr); err != nil {
 			t.Fatal(err)
 		}
@@ -45,9 +46,9 @@ func TestCopyBesideOriginalChangesOnlyItsOwnNamespace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := choice{wanted: Wanted{Rules: rules, Target: Target{recreate.Copy, SameCluster}}}
+	c := choice{wanted: Wanted{Rules: rules, Target: Target{worklist.Copy, SameCluster}}}
 	for namespace, want := range map[string]bool{"twin": false, "billing": true, "": true} {
-		o := recreate.Object{Ref: recreate.Ref{Kind: "Widget", Namespace: namespace, Name: "main"}}
+		o := recreate.Object{Ref: worklist.Ref{Kind: "Widget", Namespace: namespace, Name: "main"}}
 		if got := c.keepsExisting(o); got != want {
 			t.Errorf("namespace %q: got %t, want %t", namespace, got, want)
 		}

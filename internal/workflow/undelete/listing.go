@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/deletions"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -23,7 +23,7 @@ const (
 
 // Listed is an object of a Listing.
 type Listed struct {
-	recreate.Ref
+	worklist.Ref
 	// When is the period of its deletion. A backup does not have it.
 	When deletions.Span
 	Now  Presence
@@ -88,7 +88,7 @@ func connect(w *workflow.Workflow) (*rpc.Fleet, error) {
 
 func (r Recent) listing() Listing {
 	l := Listing{Since: r.Since, Notes: r.Unread, history: r.Pool()}
-	seen := map[recreate.Need]bool{}
+	seen := map[worklist.Need]bool{}
 	for _, d := range r.Deleted {
 		if !seen[d.ID()] {
 			seen[d.ID()] = true
@@ -143,7 +143,7 @@ func lookUpNewest(ctx context.Context, fleet *rpc.Fleet, all []Listed) error {
 	return nil
 }
 
-func lookUp(ctx context.Context, fleet *rpc.Fleet, h *rpc.Host, r recreate.Ref) (map[string]any, Presence, error) {
+func lookUp(ctx context.Context, fleet *rpc.Fleet, h *rpc.Host, r worklist.Ref) (map[string]any, Presence, error) {
 	live, err := h.Get(ctx, fleet.Config, r.Path())
 	switch {
 	case err != nil:
@@ -155,7 +155,7 @@ func lookUp(ctx context.Context, fleet *rpc.Fleet, h *rpc.Host, r recreate.Ref) 
 }
 
 // Find returns an object of the listing.
-func (l Listing) Find(id recreate.Need) (Listed, bool) {
+func (l Listing) Find(id worklist.Need) (Listed, bool) {
 	i := slices.IndexFunc(l.Objects, func(o Listed) bool { return o.ID() == id })
 	if i < 0 {
 		return Listed{}, false

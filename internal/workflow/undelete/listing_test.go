@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // listingOf lists deletions, given as for pool, the newest first.
@@ -59,7 +60,7 @@ func TestExcerptIsLimited(t *testing.T) {
 
 func TestWithholdValuesRedactsMessagesAboutAnyKind(t *testing.T) {
 	const message = "bad URL postgres://app:tangerine@db/shop"
-	p := Preview{Skipped: []recreate.Tried{{Ref: recreate.Ref{Kind: "ConfigMap"}, Why: recreate.WhyRefused, Detail: message,
+	p := Preview{Skipped: []recreate.Tried{{Ref: worklist.Ref{Kind: "ConfigMap"}, Why: recreate.WhyRefused, Detail: message,
 		Notes: []i18n.Text{i18n.Stored("undelete.note.warning", message)}}}}
 	p.WithholdValues()
 	for _, got := range []string{p.Skipped[0].Detail, p.Skipped[0].DetailText.String(), p.Skipped[0].Notes[0].String()} {

@@ -6,6 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -37,7 +38,7 @@ func content(o objects.Object) (map[string]any, error) {
 }
 
 // refOf returns an object's reference. The resource stands in for the kind of an unreadable custom resource.
-func refOf(o objects.Object) recreate.Ref {
+func refOf(o objects.Object) worklist.Ref {
 	o.Kind = cmp.Or(o.Kind, o.Resource)
 	return o.Ref
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/repair/rewrite"
 )
 
@@ -61,15 +62,15 @@ func (m *SelectionError) suggest(similar []string) *SelectionError {
 // Picked holds the selected objects in the order in which they must be created, and those that are
 // skipped. They have the names that they get in the target.
 type Picked struct {
-	Objects []recreate.Ref
+	Objects []worklist.Ref
 	Skipped []recreate.Tried
 	// Unread lists the selected resources that the source lacks.
 	Unread []string
 
 	// named are the objects that were requested as KIND/NAME.
-	named map[recreate.Need]bool
+	named map[worklist.Need]bool
 	// excluded are the objects that the user has left out.
-	excluded map[recreate.Need]bool
+	excluded map[worklist.Need]bool
 	// choice reads the objects again, because their contents are not kept in memory.
 	choice *choice
 }
@@ -207,12 +208,12 @@ func (w Wanted) namespaces() []string {
 }
 
 // Scope returns a function that reports whether an object is one of the selected namespaces or is in one.
-func (w Wanted) Scope() func(recreate.Ref) bool {
+func (w Wanted) Scope() func(worklist.Ref) bool {
 	selected := map[string]bool{}
 	for _, name := range w.namespaces() {
 		selected[name] = true
 	}
-	return func(r recreate.Ref) bool { return len(selected) == 0 || selected[r.Home()] }
+	return func(r worklist.Ref) bool { return len(selected) == 0 || selected[r.Home()] }
 }
 
 // findNamed returns the object with a kind and a name, or all objects of the kind if name is empty.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // pool returns a pool of objects, each given as "group kind namespace/name JSON".
@@ -27,7 +28,7 @@ func pool(t *testing.T, texts ...string) Pool {
 				t.Fatalf("%v: %s", err, text)
 			}
 		}
-		o := Decoded{Object: recreate.Object{Body: body, Ref: recreate.Ref{Group: strings.TrimPrefix(group, "-"), Version: "v1", Resource: strings.ToLower(kind) + "s", Kind: kind, Namespace: namespace, Name: name}}}
+		o := Decoded{Object: recreate.Object{Body: body, Ref: worklist.Ref{Group: strings.TrimPrefix(group, "-"), Version: "v1", Resource: strings.ToLower(kind) + "s", Kind: kind, Namespace: namespace, Name: name}}}
 		p.entries = append(p.entries, entry{Ref: o.Ref, decoded: &o})
 	}
 	return p
@@ -133,10 +134,10 @@ func TestPickTakesCalicoObjectsOnce(t *testing.T) {
 	p := pool(t, "crd.projectcalico.org IPPool /main", "projectcalico.org IPPool /main", "projectcalico.org Tier /only", "projectcalico.org Profile /kns.shop")
 	for _, x := range []struct {
 		wanted Wanted
-		want   []recreate.Ref
+		want   []worklist.Ref
 	}{
-		{Wanted{All: true}, []recreate.Ref{p.entries[0].Ref, p.entries[2].Ref}},
-		{Wanted{Names: []string{"ippools.projectcalico.org"}}, []recreate.Ref{p.entries[1].Ref}},
+		{Wanted{All: true}, []worklist.Ref{p.entries[0].Ref, p.entries[2].Ref}},
+		{Wanted{Names: []string{"ippools.projectcalico.org"}}, []worklist.Ref{p.entries[1].Ref}},
 	} {
 		if got, err := p.Pick(t.Context(), x.wanted); err != nil || !cmp.Equal(got.Objects, x.want) {
 			t.Errorf("%+v: got %v, %v; want %v", x.wanted, got.Objects, err, x.want)

@@ -6,6 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow/contents"
 )
 
@@ -13,17 +14,17 @@ import (
 // contents.File.Stage must copy them to the host before the plan runs.
 func Plan(cfg cluster.Config, p Preview, staged contents.File, caseName string) (plan.Plan, error) {
 	r := plan.ObjectRestore{Mode: p.Mode, Omitted: p.omitted, Paused: p.paused, Unproven: p.Unproven, UntrustedSigner: p.untrustedSigner,
-		Wait: cluster.Duration(p.wait), Objects: make([]recreate.Item, 0, len(p.Changes))}
+		Wait: cluster.Duration(p.wait), Objects: make([]worklist.Item, 0, len(p.Changes))}
 	for i, t := range p.Changes {
 		if t.Rebinding != nil {
 			r.Rebindings = append(r.Rebindings, *t.Rebinding)
 		} else {
-			r.Objects = append(r.Objects, recreate.Item{Ref: t.Ref, Change: t.Change, SHA256: p.digests[i]})
+			r.Objects = append(r.Objects, worklist.Item{Ref: t.Ref, Change: t.Change, SHA256: p.digests[i]})
 		}
 		if t.Data == recreate.DataEmpty {
 			r.EmptyVolumes++
 		}
-		if t.Change == recreate.Merged || t.Change == recreate.Replaced {
+		if t.Change == worklist.Merged || t.Change == worklist.Replaced {
 			r.Overwritten++
 		}
 	}
@@ -38,7 +39,7 @@ func Plan(cfg cluster.Config, p Preview, staged contents.File, caseName string) 
 }
 
 // workloads returns the selected workloads that will exist, including those that already do.
-func (p Preview) workloads() (all []recreate.Ref) {
+func (p Preview) workloads() (all []worklist.Ref) {
 	for _, t := range slices.Concat(p.Changes, p.Skipped) {
 		willExist := t.Change != "" || t.Why == recreate.WhySame || t.Why == recreate.WhyExists
 		if willExist && t.BecomesReady() {

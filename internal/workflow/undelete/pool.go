@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -34,7 +35,7 @@ type Pool struct {
 
 // entry is an object that may not have been decoded yet.
 type entry struct {
-	recreate.Ref
+	worklist.Ref
 	key     string
 	decoded *Decoded
 	// created is the revision of its first write, or 0 if the pool does not record it.
@@ -46,7 +47,7 @@ func (r Recent) Pool() Pool {
 	what := i18n.Textf("etcd's history")
 	p := Pool{What: what, Since: r.Since, System: r.system, onlyDeleted: true, unread: r.gaps,
 		get: func(_ context.Context, e entry) (Decoded, error) { return *e.decoded, nil }}
-	seen := map[recreate.Need]bool{}
+	seen := map[worklist.Need]bool{}
 	for _, d := range r.Deleted {
 		if !seen[d.ID()] {
 			seen[d.ID()] = true

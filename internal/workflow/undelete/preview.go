@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/repair/rewrite"
 	"github.com/salvor-project/salvor/internal/workflow/contents"
 )
@@ -35,7 +36,7 @@ type Preview struct {
 	// digests has the digest of each change's content.
 	digests []string
 	// missing holds the dependencies that were reported, because several objects may need the same one.
-	missing map[recreate.Need]bool
+	missing map[worklist.Need]bool
 	// omitted are the objects in Skipped that make the result incomplete.
 	omitted []string
 	// paused counts the changes that are paused until all objects exist.
@@ -123,7 +124,7 @@ func DryRun(ctx context.Context, fleet *rpc.Fleet, from Pool, p Picked, c Choice
 	}
 	out := Preview{Host: h.Name, Target: p.choice.wanted.Target, Effects: p.choice.effects, Unread: p.Unread, Unproven: from.unproven, untrustedSigner: from.untrustedSigner,
 		wait:    c.Wait,
-		Changes: make([]recreate.Tried, 0, len(p.Objects)), omitted: slices.Clone(p.Unread), missing: map[recreate.Need]bool{}}
+		Changes: make([]recreate.Tried, 0, len(p.Objects)), omitted: slices.Clone(p.Unread), missing: map[worklist.Need]bool{}}
 	err = out.add(p, p.Skipped, c.Contents)
 	q := recreate.Question{Conflict: c.Conflict, Mode: out.Mode, Rebind: c.Rebind, Manager: plan.FieldManager(c.Case)}
 	for b := (batcher{choice: p.choice, remaining: p.Objects, perKind: map[string]int{}}); err == nil && len(b.remaining) > 0; {
@@ -158,7 +159,7 @@ func (p *Preview) add(picked Picked, tried []recreate.Tried, staged contents.Fil
 		case t.Why == recreate.WhyMissing && picked.excluded[t.ID()]: // it is reported as excluded
 		case !p.missing[t.ID()]:
 			p.Skipped = append(p.Skipped, t)
-			isIntended := t.Why == recreate.WhyHeld && p.Mode == recreate.Copy && !t.IsClaim() && !picked.named[t.ID()]
+			isIntended := t.Why == recreate.WhyHeld && p.Mode == worklist.Copy && !t.IsClaim() && !picked.named[t.ID()]
 			if !isIntended && makesIncomplete(t.Why, picked.named[t.ID()]) {
 				p.omitted = append(p.omitted, t.String())
 			}

@@ -7,11 +7,12 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow/contents"
 )
 
 func TestPlanListsWhatCannotBeRestored(t *testing.T) {
-	one := recreate.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "shop", Name: "one"}
+	one := worklist.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "shop", Name: "one"}
 	two := one
 	two.Name = "two"
 	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "cp-1"}}}
@@ -32,9 +33,9 @@ func TestPlanListsWhatCannotBeRestored(t *testing.T) {
 		{recreate.WhySame, true, false},
 		{recreate.WhyExists, true, false},
 	} {
-		picked := Picked{named: map[recreate.Need]bool{two.ID(): c.named}}
+		picked := Picked{named: map[worklist.Need]bool{two.ID(): c.named}}
 		preview := Preview{Host: "cp-1"}
-		if err := preview.add(picked, []recreate.Tried{{Ref: one, Change: recreate.Created}, {Ref: two, Why: c.why}}, contents.File{}); err != nil {
+		if err := preview.add(picked, []recreate.Tried{{Ref: one, Change: worklist.Created}, {Ref: two, Why: c.why}}, contents.File{}); err != nil {
 			t.Fatal(err)
 		}
 		p, err := Plan(cfg, preview, contents.File{}, "case")

@@ -8,12 +8,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/repair/rewrite"
 )
 
 // names returns the names of the pool's objects after the given rules.
-func (p Pool) names(rules rewrite.Rules) iter.Seq[recreate.Ref] {
-	return func(yield func(recreate.Ref) bool) {
+func (p Pool) names(rules rewrite.Rules) iter.Seq[worklist.Ref] {
+	return func(yield func(worklist.Ref) bool) {
 		for _, e := range p.entries {
 			if !yield(rules.Target(e.Ref)) {
 				return
@@ -31,7 +32,7 @@ func (c *choice) checkRules() error {
 // checkStorageClasses rejects a mapping to a class that the target will not have.
 func (c *choice) checkStorageClasses(ctx context.Context, fleet *rpc.Fleet, h *rpc.Host) error {
 	for _, name := range c.wanted.Rules.StorageClasses() {
-		class := recreate.Ref{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses", Kind: "StorageClass", Name: name}
+		class := worklist.Ref{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses", Kind: "StorageClass", Name: name}
 		_, now, err := lookUp(ctx, fleet, h, class)
 		if err != nil {
 			return err

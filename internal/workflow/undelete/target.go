@@ -6,6 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -21,7 +22,7 @@ const (
 
 // Target describes where a restore goes, and what it is for. The zero value is an undelete.
 type Target struct {
-	Mode     recreate.Mode
+	Mode     worklist.Mode
 	Relation Relation
 }
 
@@ -42,17 +43,17 @@ func (p Pool) Identify(ctx context.Context, fleet *rpc.Fleet, w Wanted, elsewher
 	mayBeOther := elsewhere && t.Relation != SameCluster
 	movesObjects := t.Relation == OtherCluster || w.Rules.MapsNamespaces()
 	switch {
-	case t.Mode == recreate.Undelete && movesObjects:
+	case t.Mode == worklist.Undelete && movesObjects:
 		err = i18n.Errorf("--mode undelete cannot restore into another cluster or namespace: use --mode copy or --mode replacement")
-	case t.Mode == recreate.Replacement && t.Relation == SameCluster:
+	case t.Mode == worklist.Replacement && t.Relation == SameCluster:
 		err = i18n.Errorf("--mode replacement needs another cluster, but the target is the source cluster: check --kubeconfig, or omit --mode")
-	case t.Mode == recreate.Copy && t.Relation == SameCluster && !movesObjects:
+	case t.Mode == worklist.Copy && t.Relation == SameCluster && !movesObjects:
 		err = i18n.Errorf("--mode copy needs another cluster or --map-namespace, but the target is the source cluster: check --kubeconfig")
 	case t.Mode != "":
 	case mayBeOther, movesObjects:
-		t.Mode = recreate.Unstated
+		t.Mode = worklist.Unstated
 	default:
-		t.Mode = recreate.Undelete
+		t.Mode = worklist.Undelete
 	}
 	return t, usage(err)
 }

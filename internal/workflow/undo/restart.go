@@ -12,11 +12,12 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/fielddiff"
 	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // findStale finds the workloads that would keep the values from before the undo, and restarts them if that is wanted.
 func (p *planner) findStale(ctx context.Context) error {
-	reverted := map[string][]recreate.Ref{} // by namespace
+	reverted := map[string][]worklist.Ref{} // by namespace
 	for _, t := range p.targets {
 		hasNewData := slices.ContainsFunc(t.fields, func(f changes.Field) bool { return !strings.HasPrefix(f.Path, "metadata.") })
 		if t.Group == "" && (t.Kind == "ConfigMap" || t.Kind == "Secret") && hasNewData {
@@ -25,11 +26,11 @@ func (p *planner) findStale(ctx context.Context) error {
 	}
 	for _, namespace := range slices.Sorted(maps.Keys(reverted)) {
 		for _, kind := range []string{"DaemonSet", "Deployment", "StatefulSet"} {
-			r := recreate.Ref{Group: "apps", Version: "v1", Resource: strings.ToLower(kind) + "s", Kind: kind, Namespace: namespace}
+			r := worklist.Ref{Group: "apps", Version: "v1", Resource: strings.ToLower(kind) + "s", Kind: kind, Namespace: namespace}
 			list, err := p.api.Get(ctx, p.cfg, r.Collection())
 			for _, item := range edit.List(list, "items") {
 				r.Name = edit.Text(item, "metadata", "name")
-				isStale := func(source recreate.Ref) bool {
+				isStale := func(source worklist.Ref) bool {
 					return readsAtStart(recreate.Object{Ref: r, Body: edit.Map(item)}, source)
 				}
 				if err == nil && slices.ContainsFunc(reverted[namespace], isStale) {
@@ -44,7 +45,7 @@ func (p *planner) findStale(ctx context.Context) error {
 	return nil
 }
 
-func (p *planner) addStale(ctx context.Context, r recreate.Ref) error {
+func (p *planner) addStale(ctx context.Context, r worklist.Ref) error {
 	if slices.Contains(p.Stale, r) {
 		return nil
 	}
@@ -72,7 +73,7 @@ func (p *planner) addStale(ctx context.Context, r recreate.Ref) error {
 
 // readsAtStart reports whether a workload's pods get a ConfigMap or Secret only when they start: in their
 // environment, through a subPath, or in an init container. The kubelet updates all other files.
-func readsAtStart(workload recreate.Object, source recreate.Ref) bool {
+func readsAtStart(workload recreate.Object, source worklist.Ref) bool {
 	spec := workload.PodSpec()
 	field := map[string]string{"ConfigMap": "configMap", "Secret": "secret"}[source.Kind]
 	names := func(v any, path ...string) bool {

@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // batchBytes is the size of the objects in one dry run request, which is a single message.
@@ -15,8 +16,8 @@ const batchBytes = 512 << 10
 
 // try sorts the targets into those that the API server accepts and those that it does not.
 func (p *planner) try(ctx context.Context) error {
-	byID := map[recreate.Need]target{}
-	q := recreate.Question{Conflict: recreate.Skip, Mode: recreate.Undelete, Manager: plan.FieldManager(p.Case)}
+	byID := map[worklist.Need]target{}
+	q := recreate.Question{Conflict: recreate.Skip, Mode: worklist.Undelete, Manager: plan.FieldManager(p.Case)}
 	var all []recreate.Object
 	for _, t := range p.ordered() {
 		byID[t.ID()] = t
@@ -49,7 +50,7 @@ func (p *planner) try(ctx context.Context) error {
 // ordered returns the targets in the order of the writes. What can reject the other writes goes first, unless
 // it is created. The other deletions come last, when nothing refers to their objects any more.
 func (p *planner) ordered() []target {
-	byID := map[recreate.Need]target{}
+	byID := map[worklist.Need]target{}
 	var selected []recreate.Selected
 	for _, t := range p.targets {
 		byID[t.ID()], selected = t, append(selected, recreate.Select(recreate.Object{Ref: t.Ref, Body: t.wanted}))
@@ -70,14 +71,14 @@ func (p *planner) ordered() []target {
 }
 
 func (t target) object(mayRecreate bool) recreate.Object {
-	o := recreate.Object{Ref: t.Ref, Intent: recreate.Edited, Body: recreate.Edit{From: t.live, To: t.wanted}.Content()}
+	o := recreate.Object{Ref: t.Ref, Intent: worklist.Edited, Body: recreate.Edit{From: t.live, To: t.wanted}.Content()}
 	switch {
 	case t.live == nil:
 		o.Intent, o.Body = "", recreate.AsNew(t.Ref, t.wanted)
 	case t.wanted == nil:
-		o.Intent = recreate.Removed
+		o.Intent = worklist.Removed
 	case mayRecreate:
-		o.Intent = recreate.Recreated
+		o.Intent = worklist.Recreated
 	}
 	return o
 }
@@ -115,7 +116,7 @@ func (p *planner) add(tried recreate.Tried, t target) {
 }
 
 // safeMessage hides what the API server says about a Secret, because a webhook can quote its values in any encoding.
-func safeMessage(r recreate.Ref, message string) i18n.Text {
+func safeMessage(r worklist.Ref, message string) i18n.Text {
 	if r.Kind == "Secret" {
 		return i18n.Textf("(hidden, because it may quote the Secret)")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow/contents"
 )
 
@@ -29,7 +30,7 @@ type Request struct {
 	// Restart also restarts the workloads in Preview.Stale.
 	Restart bool
 	// AlsoStale are workloads that count as stale whatever they read, if anything is undone.
-	AlsoStale []recreate.Ref
+	AlsoStale []worklist.Ref
 	// Case is the name of the case that would make the writes.
 	Case string
 }
@@ -40,11 +41,11 @@ type Preview struct {
 	Objects []Outcome `json:"objects"`
 	// Skipped cannot be undone, or need another flag. Unchanged need no write.
 	Skipped   []Outcome      `json:"skipped,omitempty"`
-	Unchanged []recreate.Ref `json:"unchanged,omitempty"`
+	Unchanged []worklist.Ref `json:"unchanged,omitempty"`
 	// Conflicts are the later edits of the same fields.
 	Conflicts []changes.Conflict `json:"conflicts,omitempty"`
 	// Stale are the workloads whose pods read a reverted ConfigMap or Secret only when they start.
-	Stale []recreate.Ref `json:"stale,omitempty"`
+	Stale []worklist.Ref `json:"stale,omitempty"`
 
 	host, caseName string
 	// untrustedSigner is set if a chosen change is from an untrusted backup.
@@ -53,9 +54,9 @@ type Preview struct {
 
 // Outcome is what happens to one object.
 type Outcome struct {
-	Object recreate.Ref `json:"object"`
+	Object worklist.Ref `json:"object"`
 	// Change is absent if the object is skipped. Why then gives the reason.
-	Change recreate.Change `json:"change,omitempty"`
+	Change worklist.Change `json:"change,omitempty"`
 	Why    i18n.Text       `json:"why,omitzero"`
 	// Fields have the current value as Old.
 	Fields []changes.Field `json:"fields,omitempty"`
@@ -68,12 +69,12 @@ type Outcome struct {
 // custom resource may delete the volumes and databases that it manages.
 func (o Outcome) destroysData() bool {
 	ownsClaims := edit.Text(recreate.EditOf(o.content).From, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted") == "Delete"
-	return (o.Change == recreate.Removed || o.Change == recreate.Recreated) && (o.Object.HoldsData() || o.Object.Custom() || ownsClaims)
+	return (o.Change == worklist.Removed || o.Change == worklist.Recreated) && (o.Object.HoldsData() || o.Object.Custom() || ownsClaims)
 }
 
 // target is an object with its current and its wanted content. Either is nil if it does not exist.
 type target struct {
-	recreate.Ref
+	worklist.Ref
 	live, wanted map[string]any
 	fields       []changes.Field
 }
@@ -126,9 +127,9 @@ func (r Request) isChosen(c changes.Change) bool {
 
 // byObject returns the history of each object that has a chosen change.
 func (r Request) byObject() (all [][]changes.Change) {
-	index := map[recreate.Ref]int{}
+	index := map[worklist.Ref]int{}
 	for _, c := range r.History {
-		key := recreate.Ref{Group: c.Object.Group, Resource: c.Object.Resource, Namespace: c.Object.Namespace, Name: c.Object.Name}
+		key := worklist.Ref{Group: c.Object.Group, Resource: c.Object.Resource, Namespace: c.Object.Namespace, Name: c.Object.Name}
 		if _, seen := index[key]; !seen {
 			index[key], all = len(all), append(all, nil)
 		}
@@ -138,11 +139,11 @@ func (r Request) byObject() (all [][]changes.Change) {
 }
 
 // refOf returns the object in the version of its newest chosen change.
-func (r Request) refOf(history []changes.Change) recreate.Ref {
+func (r Request) refOf(history []changes.Change) worklist.Ref {
 	return history[slices.IndexFunc(history, r.isChosen)].Object
 }
 
-func (p *planner) skip(r recreate.Ref, why i18n.Text) {
+func (p *planner) skip(r worklist.Ref, why i18n.Text) {
 	p.Skipped = append(p.Skipped, Outcome{Object: r, Why: why})
 }
 
@@ -194,7 +195,7 @@ func (p Preview) ForRepair(staged contents.File) (u plan.ObjectUndo, err error) 
 	u.Host = p.host
 	for _, o := range p.Objects {
 		c := cluster.SetupChange{Name: o.Object.String(), Kind: cluster.SetupChanged, Lines: changes.DiffLines(o.Fields)}
-		if o.Change == recreate.Removed {
+		if o.Change == worklist.Removed {
 			c.Kind = cluster.SetupDeleted
 		}
 		if o.Change.IsEdit() {
@@ -223,7 +224,7 @@ func (p Preview) restore(staged contents.File) (r plan.ObjectRestore, destroyed 
 		if err != nil {
 			return r, nil, err
 		}
-		r.Objects = append(r.Objects, recreate.Item{Ref: o.Object, Change: o.Change, SHA256: digest})
+		r.Objects = append(r.Objects, worklist.Item{Ref: o.Object, Change: o.Change, SHA256: digest})
 		if o.destroysData() {
 			destroyed = append(destroyed, o.Object.String())
 		} else if o.Change.IsEdit() {

@@ -38,7 +38,7 @@ type worker struct {
 }
 
 // connect tries each route to a node, until one leads to it.
-func (c *connector) connect(ctx context.Context, n discover.StoredNode) worker {
+func (c *connector) connect(ctx context.Context, n cluster.StoredNode) worker {
 	// Check this before the login, which uploads the binary. The host's files cannot replace the check:
 	// the original's workers share a CA with a restored copy, and often the API server's name.
 	if c.renewed.Sub(n.Renewed) > maxLeaseLag {
@@ -82,7 +82,7 @@ func (c *connector) dial(ctx context.Context, h cluster.Host) (*rpc.Host, error)
 }
 
 // identify checks that a host is the node and belongs to the cluster, and then locks it.
-func (c *connector) identify(ctx context.Context, h *rpc.Host, n discover.StoredNode) (cluster.Node, error) {
+func (c *connector) identify(ctx context.Context, h *rpc.Host, n cluster.StoredNode) (cluster.Node, error) {
 	k, err := h.Kubelet(ctx)
 	switch {
 	case err != nil:

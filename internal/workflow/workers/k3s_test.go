@@ -23,7 +23,7 @@ func TestK3sAgentsAndUnlistedServers(t *testing.T) {
 		return transporttest.OneMethod("kubelet", func(context.Context) (any, error) { return discover.ReadKubelet(root) }), nil
 	})
 	s.Fleet.Config.Members = []cluster.Member{{Host: "cp", Run: cluster.Supervisor{Distribution: cluster.K3s}}}
-	found := s.Connect(t.Context(), []discover.StoredNode{
+	found := s.Connect(t.Context(), []cluster.StoredNode{
 		stored("cp", "127.0.0.1", 0), stored("own", "127.0.0.1", 0), stored("foreign", "127.0.0.1", 0), {Name: "api-only", ControlPlane: true},
 	})
 	defer found.Drop(nil)

@@ -54,7 +54,7 @@ type Found struct {
 
 // Connect connects to the nodes that the fleet lacks, until ctx is done. It finds nothing unless a
 // reachable control plane node is among the nodes, with its name and address.
-func (s Search) Connect(ctx context.Context, nodes []discover.StoredNode) (found Found) {
+func (s Search) Connect(ctx context.Context, nodes []cluster.StoredNode) (found Found) {
 	anchor, renewed := s.anchor(nodes)
 	nodes = slices.DeleteFunc(slices.Clone(nodes), s.isListed)
 	found.unit = s.Fleet.Config.Profile().WorkerUnit
@@ -63,7 +63,7 @@ func (s Search) Connect(ctx context.Context, nodes []discover.StoredNode) (found
 			found.unlistedServers = append(found.unlistedServers, n.Name)
 		}
 	}
-	nodes = slices.DeleteFunc(nodes, func(n discover.StoredNode) bool { return slices.Contains(found.unlistedServers, n.Name) })
+	nodes = slices.DeleteFunc(nodes, func(n cluster.StoredNode) bool { return slices.Contains(found.unlistedServers, n.Name) })
 	if anchor == nil || len(nodes) == 0 {
 		return found
 	}
@@ -74,7 +74,7 @@ func (s Search) Connect(ctx context.Context, nodes []discover.StoredNode) (found
 	if c.controlPlane, err = anchor.Kubelet(ctx); err != nil {
 		cancel(err)
 	}
-	for i, w := range wait.Parallel(nodes, func(n discover.StoredNode) worker { return c.connect(ctx, n) }) {
+	for i, w := range wait.Parallel(nodes, func(n cluster.StoredNode) worker { return c.connect(ctx, n) }) {
 		if w.err != nil {
 			found.Skipped, found.Why = append(found.Skipped, nodes[i].Name), cmp.Or(found.Why, w.err)
 		} else {
@@ -86,7 +86,7 @@ func (s Search) Connect(ctx context.Context, nodes []discover.StoredNode) (found
 
 // Unlisted names the nodes that Connect would try. It reports false if one is a control plane node, of which the
 // operator must be warned in advance.
-func (s Search) Unlisted(nodes []discover.StoredNode) (names []string, onlyWorkers bool) {
+func (s Search) Unlisted(nodes []cluster.StoredNode) (names []string, onlyWorkers bool) {
 	anchor, _ := s.anchor(nodes)
 	for _, n := range nodes {
 		switch {
@@ -102,10 +102,10 @@ func (s Search) Unlisted(nodes []discover.StoredNode) (names []string, onlyWorke
 
 // anchor returns a reachable control plane host that is in the data, preferably one with SSH settings,
 // and the newest lease renewal of all that are in the data.
-func (s Search) anchor(nodes []discover.StoredNode) (host *rpc.Host, renewed time.Time) {
+func (s Search) anchor(nodes []cluster.StoredNode) (host *rpc.Host, renewed time.Time) {
 	cfg := s.Fleet.Config
 	for _, n := range cfg.APIServers() {
-		i := slices.IndexFunc(nodes, func(x discover.StoredNode) bool { return x.IsConfiguredAs(cfg, n) && !x.Renewed.IsZero() })
+		i := slices.IndexFunc(nodes, func(x cluster.StoredNode) bool { return discover.IsConfiguredAs(x, cfg, n) && !x.Renewed.IsZero() })
 		if i < 0 {
 			continue
 		}
@@ -119,7 +119,7 @@ func (s Search) anchor(nodes []discover.StoredNode) (host *rpc.Host, renewed tim
 	return host, renewed
 }
 
-func (s Search) isListed(n discover.StoredNode) bool {
+func (s Search) isListed(n cluster.StoredNode) bool {
 	_, isHost := s.Fleet.Config.Host(n.Name)
 	return isHost || slices.ContainsFunc(s.Fleet.Config.Kubernetes.Nodes, func(o cluster.Node) bool { return o.NodeName() == n.Name })
 }

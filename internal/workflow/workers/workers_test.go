@@ -56,15 +56,15 @@ func newSearch(t *testing.T, ca string, dial func(cluster.Host) (transport.Trans
 		Dialer: &login.Dialer{Version: "test", Transport: dial}}
 }
 
-func stored(name, address string, age time.Duration) discover.StoredNode {
-	return discover.StoredNode{Name: name, Address: address, Renewed: time.Now().Add(-age)}
+func stored(name, address string, age time.Duration) cluster.StoredNode {
+	return cluster.StoredNode{Name: name, Address: address, Renewed: time.Now().Add(-age)}
 }
 
 func TestOnlyOwnWorkersAreUsed(t *testing.T) {
 	ca := newCA(t)
 	cp, w := stored("cp", "127.0.0.1", 0), stored("w", "127.0.0.1", 0)
 	for name, x := range map[string]struct {
-		cp, w   discover.StoredNode
+		cp, w   cluster.StoredNode
 		machine transport.Transport // nil if nothing may be dialed
 		warning string
 	}{
@@ -84,7 +84,7 @@ func TestOnlyOwnWorkersAreUsed(t *testing.T) {
 				return nil, errors.New("unexpected")
 			}
 			return x.machine, nil
-		}).Connect(t.Context(), []discover.StoredNode{x.cp, x.w})
+		}).Connect(t.Context(), []cluster.StoredNode{x.cp, x.w})
 		got := strings.Join(i18n.Strings(found.Warnings()), "")
 		if (len(found.Hosts) == 1) != (name == "own") || (got == "") != (x.warning == "") || !strings.Contains(got, x.warning) {
 			t.Errorf("%s: got %v and the warning %q, want %q", name, found.Nodes, got, x.warning)
@@ -94,7 +94,7 @@ func TestOnlyOwnWorkersAreUsed(t *testing.T) {
 }
 
 func TestSearchEndsIfNoWorkerAnswers(t *testing.T) {
-	nodes, dialed := []discover.StoredNode{stored("cp", "127.0.0.1", 0)}, 0
+	nodes, dialed := []cluster.StoredNode{stored("cp", "127.0.0.1", 0)}, 0
 	for i := range 500 {
 		nodes = append(nodes, stored(fmt.Sprint("w", i), "127.0.0.1", 0))
 	}

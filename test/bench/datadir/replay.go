@@ -20,6 +20,7 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -113,7 +114,7 @@ func writeEntries(w *wal.WAL) error {
 
 // replay salvages the generated data dir.
 func replay(ctx context.Context, a []string) (string, error) {
-	s := datadir.Source{DB: a[0], WALDir: filepath.Join(filepath.Dir(filepath.Dir(a[0])), "wal")}
+	s := cluster.MemberFiles{DB: a[0], WALDir: filepath.Join(filepath.Dir(filepath.Dir(a[0])), "wal")}
 	r, err := datadir.Salvage(ctx, s, a[1], nil)
 	return fmt.Sprintf("%d entries, revision %d", r.Applied, r.Revision), err
 }

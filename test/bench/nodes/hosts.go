@@ -81,9 +81,9 @@ func methods(f cluster.Facts, i int, files []local.EvidenceFile) transport.Metho
 			return discover.Kubelet{Node: f.Config.Kubernetes.Nodes[i], Addresses: []string{address(i)}, Server: f.Config.Kubernetes.LoadBalancer, CAs: [][]byte{{1}}}
 		}),
 		"stored-nodes": answer(func() any {
-			var nodes []discover.StoredNode
+			var nodes []cluster.StoredNode
 			for j, h := range f.Hosts {
-				nodes = append(nodes, discover.StoredNode{Name: h.Name, Address: address(j), Renewed: f.At})
+				nodes = append(nodes, cluster.StoredNode{Name: h.Name, Address: address(j), Renewed: f.At})
 			}
 			return nodes
 		}),

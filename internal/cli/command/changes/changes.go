@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/history"
 )
@@ -64,7 +65,7 @@ func (s selection) query() (history.Query, error) {
 	return history.Query{Since: since, Objects: s.matches, Scratch: s.scratch.Dir}, err
 }
 
-func (s selection) matches(r recreate.Ref) bool {
+func (s selection) matches(r worklist.Ref) bool {
 	isSelected := len(s.objects) == 0
 	for _, text := range s.objects {
 		kind, name, _ := strings.Cut(text, "/")

@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow/undo"
 )
 
@@ -58,20 +59,20 @@ func outcomeText(o undo.Outcome) i18n.Text {
 	switch name := o.Object.String(); o.Change {
 	case "":
 		return i18n.Textf("%s: %s", name, o.Why)
-	case recreate.Created, recreate.Merged:
+	case worklist.Created, worklist.Merged:
 		return i18n.Textf("recreate %s", name)
-	case recreate.Removed:
+	case worklist.Removed:
 		return i18n.Textf("DELETE %s", name)
-	case recreate.Recreated:
+	case worklist.Recreated:
 		return i18n.Textf("DELETE and recreate %s", name)
-	case recreate.Kept:
+	case worklist.Kept:
 		return i18n.Textf("reserve %s for its PVC", name)
 	default:
 		return i18n.Textf("edit %s", name)
 	}
 }
 
-func names(all []recreate.Ref) string {
+func names(all []worklist.Ref) string {
 	var out []string
 	for _, r := range all {
 		out = append(out, r.String())

@@ -24,6 +24,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/repair/rewrite"
 	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -141,7 +142,7 @@ func (opts undeleteOptions) validate(ui *console.UI) error {
 	if !slices.Contains([]recreate.Conflict{recreate.Skip, recreate.Merge, recreate.Replace}, recreate.Conflict(opts.conflict)) {
 		return exit.Usagef("invalid --conflict %s: use skip, merge or replace", opts.conflict)
 	}
-	if !slices.Contains([]recreate.Mode{"", recreate.Copy, recreate.Replacement, recreate.Undelete}, opts.Mode) {
+	if !slices.Contains([]worklist.Mode{"", worklist.Copy, worklist.Replacement, worklist.Undelete}, opts.Mode) {
 		return exit.Usagef("invalid --mode %s: use copy, replacement or undelete", opts.Mode)
 	}
 	if opts.wait < 0 {

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow/undelete"
 )
 
@@ -53,10 +54,10 @@ func (s previewScreen) draw(w io.Writer, source string) error {
 	ui := s.ui
 	errs := []error{report.Items(w, source, report.MarkNone, s.purpose(), ui.Style()),
 		s.volumes().write(ui, w, 4*s.limit, s.dense), s.held().write(ui, w, 0, s.dense)}
-	var created []recreate.Ref
+	var created []worklist.Ref
 	var changed []recreate.Tried
 	for _, t := range s.Changes {
-		if t.Change == recreate.Created {
+		if t.Change == worklist.Created {
 			created = append(created, t.Ref)
 		} else {
 			changed = append(changed, t)
@@ -83,9 +84,9 @@ func (s previewScreen) purpose() []string {
 	switch {
 	case !s.Mode.Relocates():
 		return nil
-	case s.Mode == recreate.Copy:
+	case s.Mode == worklist.Copy:
 		text = i18n.Textf("A copy: what could act on the source is held back.")
-	case s.Mode == recreate.Replacement:
+	case s.Mode == worklist.Replacement:
 		text = i18n.Textf("A replacement: it takes over the source's volumes, addresses and cloud resources.")
 	case s.Relation == undelete.SameCluster:
 		text = i18n.Textf("Into another namespace, so what could act on the original is held back. For new volumes, add --mode copy.")
@@ -100,7 +101,7 @@ func (s previewScreen) purpose() []string {
 // group is the objects that share a line.
 type group struct {
 	item
-	objects []recreate.Ref
+	objects []worklist.Ref
 }
 
 // groupBy groups objects by their description, and omits those that have none. Problems come first.
@@ -132,7 +133,7 @@ func (s previewScreen) sectionOf(head string, groups []group) section {
 	return out
 }
 
-func (s previewScreen) names(all []recreate.Ref) []string {
+func (s previewScreen) names(all []worklist.Ref) []string {
 	if s.limit > 0 && len(all) > max(2, s.limit) {
 		return []string{countsByKind(s.ui, all, 2+2*s.limit)}
 	}
@@ -155,7 +156,7 @@ func (s previewScreen) volumes() section {
 		case t.Data == recreate.DataSnapshot:
 			return item{report.MarkGood, s.ui.Sprintf("a new volume from the snapshot %s", t.Detail)}
 		case t.Rebinding != nil:
-			volume, _ := recreate.VolumeOf(t.Ref, t.Rebinding.To)
+			volume, _ := worklist.VolumeOf(t.Ref, t.Rebinding.To)
 			return item{report.MarkWarn, s.ui.Sprintf("rebound to its former volume %s", volume.Name)}
 		case t.Data == recreate.DataKept:
 			return item{report.MarkGood, s.ui.Sprintf("reattached to the former volume")}

@@ -16,13 +16,14 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/repair/deletions"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/repair/rewrite"
 	"github.com/salvor-project/salvor/internal/workflow/undelete"
 )
 
 // deletedLine is one deleted object.
 type deletedLine struct {
-	recreate.Ref
+	worklist.Ref
 	Revision int64 `json:"revision"`
 	// At is the estimated time of the deletion. Between gives its earliest and latest possible time.
 	At      time.Time          `json:"at,omitzero"`
@@ -125,7 +126,7 @@ func showDeleted(ui *console.UI, r undelete.Recent, lines []deletedLine, hiddenC
 }
 
 // undeleteArgs returns the arguments of `salvor undelete` that select an object.
-func undeleteArgs(r recreate.Ref) string {
+func undeleteArgs(r worklist.Ref) string {
 	if r.Kind == "Namespace" {
 		return "--all-in " + r.Name
 	}
@@ -163,8 +164,8 @@ func requester(q *deletions.Request) string {
 
 // undeleteLine describes what would happen to one object.
 type undeleteLine struct {
-	recreate.Ref
-	Change recreate.Change `json:"change,omitempty"`
+	worklist.Ref
+	Change worklist.Change `json:"change,omitempty"`
 	// Why is the reason why the object is skipped. Detail is the API server's message about it.
 	Why    recreate.Why `json:"why,omitempty"`
 	Detail string       `json:"detail,omitempty"`
@@ -190,7 +191,7 @@ type UndeletePreview struct {
 	// Unread lists the selected resources that the source lacks.
 	Unread []string `json:"unread,omitempty"`
 	// Mode is the purpose of the restore.
-	Mode recreate.Mode `json:"mode"`
+	Mode worklist.Mode `json:"mode"`
 	// Cluster says whether the target is the source cluster.
 	Cluster undelete.Relation `json:"cluster"`
 	// Rewritten lists the objects that mappings or patches apply to.
@@ -250,7 +251,7 @@ func describeNotes(ui *console.UI, p undelete.Preview) (out []string) {
 }
 
 // countsByKind returns the number of objects of the most frequent kinds, up to limit.
-func countsByKind(ui *console.UI, all []recreate.Ref, limit int) string {
+func countsByKind(ui *console.UI, all []worklist.Ref, limit int) string {
 	counts, others := map[string]int{}, 0
 	for _, r := range all {
 		counts[r.Kind]++
@@ -278,9 +279,9 @@ func formatCounts(counts map[string]int) string {
 const namesShown = 12
 
 // namesByKind returns the names of the objects, with one line for each namespace and kind.
-func namesByKind(ui *console.UI, all []recreate.Ref) []string {
+func namesByKind(ui *console.UI, all []worklist.Ref) []string {
 	sorted := slices.Clone(all)
-	slices.SortFunc(sorted, func(x, y recreate.Ref) int {
+	slices.SortFunc(sorted, func(x, y worklist.Ref) int {
 		return cmp.Or(cmp.Compare(x.Namespace, y.Namespace), recreate.Compare(x, y))
 	})
 	var out []string

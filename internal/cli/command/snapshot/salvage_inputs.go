@@ -91,7 +91,7 @@ func (inputs *salvageInputs) add(ctx context.Context, in *salvageInput) (err err
 // pairing is the db of one input with the WAL of the same or another input.
 type pairing struct {
 	db, wal *salvageInput
-	source  datadir.Source
+	source  cluster.MemberFiles
 }
 
 // pairings combines every db with every WAL, unless both are empty, and sorts the best first. Those with an
@@ -117,7 +117,7 @@ func (inputs *salvageInputs) pairings(ui *console.UI, withDamaged bool) []pairin
 }
 
 func newPairing(db, wal *salvageInput) pairing {
-	p := pairing{db: db, wal: wal, source: datadir.Source{DB: db.DB}}
+	p := pairing{db: db, wal: wal, source: cluster.MemberFiles{DB: db.DB}}
 	if wal.HasWAL() { // otherwise the db is salvaged alone
 		p.source.WALDir = wal.WAL
 	}

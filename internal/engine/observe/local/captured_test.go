@@ -24,6 +24,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/kube/inventory/ingest"
 	"github.com/salvor-project/salvor/test/captured"
 	"github.com/salvor-project/salvor/test/etcds"
 )
@@ -188,7 +189,7 @@ func (c *controlPlane) checkCachedFacts(want cluster.SnapshotFacts) {
 func (c *controlPlane) checkKeptInventory(path string) {
 	want := inventory.New()
 	err := datadir.Each(context.Background(), path, 0, func(kv *mvccpb.KeyValue) error {
-		want.Add(string(kv.Key), kv.Value)
+		ingest.Add(want, string(kv.Key), kv.Value)
 		return nil
 	})
 	if err != nil || len(want.All) == 0 {

@@ -6,6 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // Changes counts the changes after each of the given revisions, for every member on this host whose
@@ -27,7 +28,7 @@ func Changes(ctx context.Context, cfg cluster.Config, host string, since []int64
 // was written.
 func describeChange(o *cluster.ChangedObject, value []byte) {
 	if object, err := kube.Decode(o.Key, value); err == nil {
-		o.Written, o.Images = object.Written, kube.Images(value)
+		o.Written, o.Images = object.Written, typed.Images(value)
 		if o.Written.IsZero() {
 			o.Written = object.Created
 		}

@@ -10,11 +10,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 func TestDescribeChange(t *testing.T) {
-	c, err := kube.NewCodec()
+	c, err := typed.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}

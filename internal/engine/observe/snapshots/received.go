@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube/hazard"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
+	"github.com/salvor-project/salvor/internal/kube/inventory/ingest"
 )
 
 // CheckReceived runs every check that a recovery needs on a snapshot that has just been copied to the
@@ -23,7 +24,7 @@ func (h Host) CheckReceived(ctx context.Context, path string) error {
 	scan, objects := hazard.New(in), inventory.New()
 	verified, err := datadir.VerifyReceived(ctx, path, func(key, value []byte) {
 		scan.Add(string(key), value)
-		objects.Add(string(key), value)
+		ingest.Add(objects, string(key), value)
 	})
 	if err != nil {
 		return err

@@ -14,7 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/wait"
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 const (
@@ -89,7 +89,7 @@ func (n Node) connectToEndpoints(ctx context.Context, s corev1.Service) ([]clust
 	all, err := n.API.ServiceEndpoints(ctx, s.Namespace, s.Name)
 	ready := []cluster.NodeRequest{}
 	for _, e := range all {
-		if kube.EndpointReady(e) && len(e.Addresses) > 0 && len(ready) < maxEndpoints {
+		if typed.EndpointReady(e) && len(e.Addresses) > 0 && len(ready) < maxEndpoints {
 			ready = append(ready, cluster.NodeRequest{Address: e.Addresses[0], Node: *cmp.Or(e.NodeName, new(string))})
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
-	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+	"github.com/salvor-project/salvor/internal/repair/agentdeploy"
 )
 
 // KindDeployAgent is the Kind of DeployAgent.
@@ -50,16 +50,16 @@ func (a DeployAgent) undo() []Action {
 }
 
 func (a DeployAgent) done(ctx context.Context, env Env) (State, any, error) {
-	return env.checkDeployed(ctx, func(d agentsetup.Deployed) bool { return d.Intact && d.Digest() == a.Settings })
+	return env.checkDeployed(ctx, func(d agentdeploy.Deployed) bool { return d.Intact && d.Digest() == a.Settings })
 }
 
 func (a DeployAgent) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	var want agentsetup.Deployment
+	var want agentdeploy.Deployment
 	path := filepath.Join(a.From, a.Settings)
 	if b, err := os.ReadFile(path); err != nil || json.Unmarshal(b, &want) != nil || want.Digest() != a.Settings {
 		return nil, i18n.Errorf("%s is missing or has changed: run `salvor protect` again", path)
 	}
-	return note{"applied"}, env.withDeployed(ctx, func(ctx context.Context, c *client.Client, d agentsetup.Deployed) error {
+	return note{"applied"}, env.withDeployed(ctx, func(ctx context.Context, c *client.Client, d agentdeploy.Deployed) error {
 		if err := d.CheckNames(); err != nil {
 			return err
 		}
@@ -67,7 +67,7 @@ func (a DeployAgent) do(ctx context.Context, env Env, _ Progress) (any, error) {
 			if slices.Contains(d.Reused, o.Path) {
 				continue // with Salvor's label, UndeployAgent would delete it
 			}
-			if _, _, err := c.Merge(ctx, o.Path, o.Body, client.WriteOptions{Manager: agentsetup.FieldManager}); err != nil {
+			if _, _, err := c.Merge(ctx, o.Path, o.Body, client.WriteOptions{Manager: agentdeploy.FieldManager}); err != nil {
 				return err
 			}
 		}
@@ -97,11 +97,11 @@ func (UndeployAgent) Text() i18n.Text {
 }
 
 func (UndeployAgent) done(ctx context.Context, env Env) (State, any, error) {
-	return env.checkDeployed(ctx, func(d agentsetup.Deployed) bool { return len(d.Owned) == 0 })
+	return env.checkDeployed(ctx, func(d agentdeploy.Deployed) bool { return len(d.Owned) == 0 })
 }
 
 func (UndeployAgent) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	return nil, env.withDeployed(ctx, func(ctx context.Context, c *client.Client, d agentsetup.Deployed) error {
+	return nil, env.withDeployed(ctx, func(ctx context.Context, c *client.Client, d agentdeploy.Deployed) error {
 		for _, o := range slices.Backward(d.Owned) {
 			// The resourceVersion is no precondition, because controllers keep updating the status.
 			options := map[string]any{"preconditions": map[string]any{"uid": edit.Text(o.Body, "metadata", "uid")}}
@@ -114,17 +114,17 @@ func (UndeployAgent) do(ctx context.Context, env Env, _ Progress) (any, error) {
 }
 
 // withDeployed reads the agent's objects and passes them to use.
-func (env Env) withDeployed(ctx context.Context, use func(context.Context, *client.Client, agentsetup.Deployed) error) error {
+func (env Env) withDeployed(ctx context.Context, use func(context.Context, *client.Client, agentdeploy.Deployed) error) error {
 	n, err := env.node()
 	if err != nil {
 		return err
 	}
-	return agentsetup.WithDeployed(ctx, n, use)
+	return agentdeploy.WithDeployed(ctx, n, use)
 }
 
-func (env Env) checkDeployed(ctx context.Context, isDone func(agentsetup.Deployed) bool) (State, any, error) {
+func (env Env) checkDeployed(ctx context.Context, isDone func(agentdeploy.Deployed) bool) (State, any, error) {
 	state := No
-	err := env.withDeployed(ctx, func(_ context.Context, _ *client.Client, d agentsetup.Deployed) error {
+	err := env.withDeployed(ctx, func(_ context.Context, _ *client.Client, d agentdeploy.Deployed) error {
 		if isDone(d) {
 			state = Yes
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // KindAwaitWorkloads is the Kind of AwaitWorkloads.
@@ -16,7 +17,7 @@ const KindAwaitWorkloads Kind = "await-workloads"
 
 // AwaitWorkloads waits until all pods of the given workloads are ready.
 type AwaitWorkloads struct {
-	Workloads []recreate.Ref `json:"workloads"`
+	Workloads []worklist.Ref `json:"workloads"`
 	// Timeout is how long to wait.
 	Timeout cluster.Duration `json:"timeout"`
 }

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // testAwaitAPIWrite checks that an API server that rejects the write by policy still counts as
@@ -75,7 +75,7 @@ func TestEndpointErrorsAndStuckPods(t *testing.T) {
 			t.Errorf("%+v: got %v, want an error only for missing or stale endpoints", e, err)
 		}
 	}
-	if held := StuckPods([]kube.Pod{{ContainersReady: true, Ready: true}, {ContainersReady: true}, {}}); len(held) != 1 {
+	if held := StuckPods([]typed.Pod{{ContainersReady: true, Ready: true}, {ContainersReady: true}, {}}); len(held) != 1 {
 		t.Errorf("%d pods are stuck, want only the one whose containers are ready", len(held))
 	}
 }

@@ -70,7 +70,7 @@ type BuildMember struct {
 // Seed says where the first member of a cluster gets its data.
 type Seed struct {
 	// Files are the db and the WAL of a stopped member. If they are absent, the source is the image.
-	Files *datadir.Source `json:"files,omitempty"`
+	Files *cluster.MemberFiles `json:"files,omitempty"`
 	// MoveImage is true if the image was fetched for this case, and becomes the db.
 	MoveImage bool `json:"moveImage,omitempty"`
 }

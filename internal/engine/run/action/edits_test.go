@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 func editing(all ...edit.Edit) EditObjects { return EditObjects{all} }
@@ -150,8 +151,8 @@ func (r realAPI) testMakeObjectsAndUndo() {
 	dir, at := r.TempDir(), configMap(r.name, "deleted")
 	content, err := recreate.Encode(edit.Object{"apiVersion": "v1", "kind": "ConfigMap", "metadata": edit.Object{"name": at.Name, "namespace": at.Namespace}, "data": edit.Object{"a": "back"}})
 	r.must(err)
-	item := recreate.Item{Ref: recreate.Ref{Version: "v1", Resource: at.Resource, Kind: "ConfigMap", Namespace: at.Namespace, Name: at.Name}, Change: recreate.Created, SHA256: recreate.Digest(content)}
-	a := MakeObjects{recreate.Work{Objects: []recreate.Item{item}, From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-case"}}
+	item := worklist.Item{Ref: worklist.Ref{Version: "v1", Resource: at.Resource, Kind: "ConfigMap", Namespace: at.Namespace, Name: at.Name}, Change: worklist.Created, SHA256: recreate.Digest(content)}
+	a := MakeObjects{worklist.Work{Objects: []worklist.Item{item}, From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-case"}}
 	bring := func() { nodetest.Write(r.T, filepath.Join(a.From, "pack"), string(content)+"\n") }
 	back := Undo(a)[0]
 	r.is(a, No)

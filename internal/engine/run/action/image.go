@@ -90,8 +90,8 @@ func (a Salvage) done(ctx context.Context, _ Env) (State, any, error) {
 }
 
 // Source returns the files that are read.
-func (a Salvage) Source() *datadir.Source {
-	return &datadir.Source{DB: a.DB, WALDir: a.WALDir, Served: a.Served}
+func (a Salvage) Source() *cluster.MemberFiles {
+	return &cluster.MemberFiles{DB: a.DB, WALDir: a.WALDir, Served: a.Served}
 }
 
 func readReport(raw []byte, scattered bool) (report any, sha256 string, err error) {

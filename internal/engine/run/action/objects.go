@@ -5,7 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/apiwrite"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // KindMakeObjects is the Kind of MakeObjects.
@@ -13,7 +13,7 @@ const KindMakeObjects Kind = "make-objects"
 
 // MakeObjects recreates deleted Kubernetes objects through the API server on the step's host. Their
 // contents must already be on that host. An object that it replaces is saved first.
-type MakeObjects struct{ recreate.Work }
+type MakeObjects struct{ worklist.Work }
 
 // Kind implements Action.
 func (MakeObjects) Kind() Kind { return KindMakeObjects }
@@ -67,7 +67,7 @@ const KindTakeObjectsBack Kind = "take-objects-back"
 
 // TakeObjectsBack deletes the objects that an undelete recreated, and restores those it replaced.
 // An object that another client has changed since is left as it is.
-type TakeObjectsBack struct{ recreate.Work }
+type TakeObjectsBack struct{ worklist.Work }
 
 // Kind implements Action.
 func (TakeObjectsBack) Kind() Kind { return KindTakeObjectsBack }

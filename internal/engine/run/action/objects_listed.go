@@ -5,7 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/apiwrite"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // The Kinds of MakeListedObjects and RemoveListedObjects.
@@ -15,7 +15,7 @@ const (
 )
 
 // MakeListedObjects recreates more objects than a plan can name. Their list is on the step's host.
-type MakeListedObjects struct{ recreate.ListedWork }
+type MakeListedObjects struct{ worklist.ListedWork }
 
 // Kind implements Action.
 func (MakeListedObjects) Kind() Kind { return KindMakeListedObjects }
@@ -58,7 +58,7 @@ func (a MakeListedObjects) do(ctx context.Context, env Env, progress Progress) (
 }
 
 // RemoveListedObjects deletes the recreated objects of a list, and restores those that they replaced.
-type RemoveListedObjects struct{ recreate.ListedWork }
+type RemoveListedObjects struct{ worklist.ListedWork }
 
 // Kind implements Action.
 func (RemoveListedObjects) Kind() Kind { return KindRemoveListedObjects }

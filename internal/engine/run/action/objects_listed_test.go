@@ -6,16 +6,17 @@ import (
 
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 func (r realAPI) testListedObjects() {
-	a := MakeListedObjects{recreate.ListedWork{From: r.TempDir(), Aside: r.TempDir(), Manager: "salvor-case"}}
+	a := MakeListedObjects{worklist.ListedWork{From: r.TempDir(), Aside: r.TempDir(), Manager: "salvor-case"}}
 	var pack, lastPage string
 	for _, name := range []string{"second", "first"} { // a page each
 		content := `{"metadata":{"name":"` + name + `"},"data":{"a":"back"}}`
-		item := recreate.Item{Ref: recreate.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: r.name, Name: name},
-			Change: recreate.Created, SHA256: recreate.Digest([]byte(content))}
-		list, err := recreate.NewList([]recreate.Item{item}, func(page []byte) error { lastPage = string(page); return nil })
+		item := worklist.Item{Ref: worklist.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: r.name, Name: name},
+			Change: worklist.Created, SHA256: recreate.Digest([]byte(content))}
+		list, err := recreate.NewList([]worklist.Item{item}, func(page []byte) error { lastPage = string(page); return nil })
 		r.must(err)
 		pack, a.List.Pages = pack+content+"\n"+lastPage+"\n", append(list.Pages, a.List.Pages...)
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
-	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 const (
@@ -25,7 +25,7 @@ const (
 
 // StuckPods returns the pods that are not ready although their containers are, so that no Service
 // routes to them. This happens after a restore, when a kubelet relies on status that it cached before.
-func StuckPods(list []kube.Pod) []string {
+func StuckPods(list []typed.Pod) []string {
 	var out []string
 	for _, p := range list {
 		if p.ContainersReady && !p.Ready {

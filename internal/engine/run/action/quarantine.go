@@ -51,7 +51,7 @@ func (AwaitQuarantine) done(context.Context, Env) (State, any, error) { return N
 func (a AwaitQuarantine) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *client.Client) error {
 		for _, w := range a.Waves {
-			enforced, err := quarantine.Enforced(ctx, c, w)
+			enforced, err := c.EnforcesQuarantine(ctx, w.Name(), string(w))
 			deniedByOtherPolicy := a.Lifted && refusedByPolicy(err)
 			switch {
 			case err != nil && !deniedByOtherPolicy:

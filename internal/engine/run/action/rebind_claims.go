@@ -5,7 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/apiwrite"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // KindRebindClaims is the Kind of RebindClaims.
@@ -13,7 +13,7 @@ const KindRebindClaims Kind = "rebind-claims"
 
 // RebindClaims recreates PVCs on other volumes, and restarts their pods. All volumes are retained.
 type RebindClaims struct {
-	Claims []recreate.Rebinding `json:"claims"`
+	Claims []worklist.Rebinding `json:"claims"`
 	// Manager is the field manager name to write with.
 	Manager string `json:"manager"`
 }
@@ -38,8 +38,8 @@ func (a RebindClaims) Text() i18n.Text {
 func (a RebindClaims) undo() []Action {
 	back := RebindClaims{Manager: a.Manager}
 	for _, r := range a.Claims {
-		if _, wasBound := recreate.VolumeOf(r.Claim, r.From); wasBound {
-			back.Claims = append(back.Claims, recreate.Rebinding{Claim: r.Claim, From: r.To, To: r.From})
+		if _, wasBound := worklist.VolumeOf(r.Claim, r.From); wasBound {
+			back.Claims = append(back.Claims, worklist.Rebinding{Claim: r.Claim, From: r.To, To: r.From})
 		}
 	}
 	if len(back.Claims) == 0 {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/config/discover"
 )
 
 // KindRestartWorkers is the Kind of RestartWorkers.
@@ -16,7 +16,7 @@ const KindRestartWorkers Kind = "restart-workers"
 type RestartWorkers struct {
 	Workers []string `json:"workers"`
 	// Nodes are all nodes in the source's data.
-	Nodes []discover.StoredNode `json:"nodes"`
+	Nodes []cluster.StoredNode `json:"nodes"`
 	// Restart runs on each worker.
 	Restart RestartKubelet `json:"restart"`
 }

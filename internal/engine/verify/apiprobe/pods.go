@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // Pods compares the readiness of pods before and after a recovery.
@@ -40,23 +40,23 @@ func checkPods(ctx context.Context, c *client.Client, wasReady map[string]bool, 
 	if err != nil {
 		return Pods{}, err
 	}
-	isPending := func(p kube.Pod) bool { return up[p.Node] && !p.Ready && readyBefore(p, wasReady, r.Before) }
+	isPending := func(p typed.Pod) bool { return up[p.Node] && !p.Ready && readyBefore(p, wasReady, r.Before) }
 	if r.AwaitPods > 0 && slices.ContainsFunc(list, isPending) {
 		watching, cancel := context.WithTimeout(ctx, r.AwaitPods)
 		defer cancel()
 		_ = c.AwaitPods(watching, isPending) // however the watch ends, the next check decides
 	}
-	return comparePods(slices.DeleteFunc(list, func(p kube.Pod) bool { return !up[p.Node] }), wasReady, r.Before), nil
+	return comparePods(slices.DeleteFunc(list, func(p typed.Pod) bool { return !up[p.Node] }), wasReady, r.Before), nil
 }
 
-func readyBefore(p kube.Pod, wasReady map[string]bool, began time.Time) bool {
+func readyBefore(p typed.Pod, wasReady map[string]bool, began time.Time) bool {
 	if wasReady == nil {
 		return !began.IsZero() && !p.Changed.Before(began)
 	}
 	return wasReady[p.ID()]
 }
 
-func comparePods(list []kube.Pod, wasReady map[string]bool, began time.Time) Pods {
+func comparePods(list []typed.Pod, wasReady map[string]bool, began time.Time) Pods {
 	var out Pods
 	for _, p := range list {
 		switch {

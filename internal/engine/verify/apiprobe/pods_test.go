@@ -8,14 +8,13 @@ import (
 	"testing"
 	"time"
 
-	"go.etcd.io/etcd/server/v3/embed"
-
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/embed"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 	"github.com/salvor-project/salvor/test/ports"
 )
 
@@ -92,10 +91,10 @@ func dbWith(t *testing.T, values map[string]string) string {
 // which their condition changed.
 func TestPreviouslyBrokenPodsDoNotCount(t *testing.T) {
 	began := time.Now()
-	pod := func(name string, ready, well bool, changed time.Duration) kube.Pod {
-		return kube.Pod{Namespace: "web", Name: name, Node: "n1", Ready: ready, ContainersReady: well, Changed: began.Add(changed), Why: "CrashLoopBackOff"}
+	pod := func(name string, ready, well bool, changed time.Duration) typed.Pod {
+		return typed.Pod{Namespace: "web", Name: name, Node: "n1", Ready: ready, ContainersReady: well, Changed: began.Add(changed), Why: "CrashLoopBackOff"}
 	}
-	list := []kube.Pod{pod("good", true, true, time.Minute), pod("held", false, true, time.Minute), pod("crashes", false, false, time.Minute),
+	list := []typed.Pod{pod("good", true, true, time.Minute), pod("held", false, true, time.Minute), pod("crashes", false, false, time.Minute),
 		pod("held-before", false, true, -time.Minute), pod("crashed-before", false, false, -time.Minute)}
 	before := []string{"web/held-before", "web/crashed-before"}
 	for name, c := range map[string]struct {

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // Summary is what the checks need to know about the recovered data.
@@ -36,7 +37,7 @@ func (s *Summary) Add(key, value []byte) {
 		s.UID = o.UID
 	}
 	if strings.HasPrefix(rest, "pods/") && s.Ready != nil {
-		if p, _, err := kube.StoredPod(value); err != nil {
+		if p, _, err := typed.StoredPod(value); err != nil {
 			s.Ready = nil
 		} else if p.Ready {
 			s.Ready[p.ID()] = true

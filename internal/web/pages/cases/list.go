@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
@@ -73,8 +73,8 @@ func (s summary) Title() i18n.Text {
 }
 
 // undeleteTitle names the first namespace, or else the last object, which follows its dependencies.
-func undeleteTitle(all []recreate.Item) i18n.Text {
-	i := slices.IndexFunc(all, func(o recreate.Item) bool { return o.Group == "" && o.Kind == "Namespace" })
+func undeleteTitle(all []worklist.Item) i18n.Text {
+	i := slices.IndexFunc(all, func(o worklist.Item) bool { return o.Group == "" && o.Kind == "Namespace" })
 	if i < 0 {
 		i = len(all) - 1
 	}

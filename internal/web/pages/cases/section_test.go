@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/host/transport"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -173,10 +173,10 @@ func TestApprovalIsTranslated(t *testing.T) {
 }
 
 func TestUndeleteTitle(t *testing.T) {
-	items := []recreate.Item{{Ref: recreate.Ref{Kind: "Namespace", Name: "shop"}}, {Ref: recreate.Ref{Kind: "Secret", Namespace: "shop", Name: "db"}}}
+	items := []worklist.Item{{Ref: worklist.Ref{Kind: "Namespace", Name: "shop"}}, {Ref: worklist.Ref{Kind: "Secret", Namespace: "shop", Name: "db"}}}
 	for want, a := range map[string]action.Action{
-		"Undelete Namespace shop and 1 more": action.MakeObjects{Work: recreate.Work{Objects: items}},
-		"Undelete 5000 objects":              action.MakeListedObjects{ListedWork: recreate.ListedWork{List: recreate.List{Count: 5000}}},
+		"Undelete Namespace shop and 1 more": action.MakeObjects{Work: worklist.Work{Objects: items}},
+		"Undelete 5000 objects":              action.MakeListedObjects{ListedWork: worklist.ListedWork{List: worklist.List{Count: 5000}}},
 	} {
 		var s summary
 		s.Plan = &plan.Plan{Task: plan.TaskUndelete, Steps: []plan.Step{{Action: a}}}

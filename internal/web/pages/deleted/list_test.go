@@ -4,18 +4,18 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow/undelete"
 )
 
 func TestSearch(t *testing.T) {
 	all := []undelete.Listed{
-		{Ref: recreate.Ref{Kind: "Namespace", Name: "shop"}},
-		{Ref: recreate.Ref{Kind: "Service", Namespace: "shopping", Name: "web"}},
-		{Ref: recreate.Ref{Kind: "Pod", Namespace: "shop", Name: "web-1"}, Routine: true},
+		{Ref: worklist.Ref{Kind: "Namespace", Name: "shop"}},
+		{Ref: worklist.Ref{Kind: "Service", Namespace: "shopping", Name: "web"}},
+		{Ref: worklist.Ref{Kind: "Pod", Namespace: "shop", Name: "web-1"}, Routine: true},
 	}
 	for i := range 5000 {
-		all = append(all, undelete.Listed{Ref: recreate.Ref{Kind: "Secret", Resource: "secrets", Namespace: "shop", Name: fmt.Sprint("key-", i)}, Grouped: true})
+		all = append(all, undelete.Listed{Ref: worklist.Ref{Kind: "Secret", Resource: "secrets", Namespace: "shop", Name: fmt.Sprint("key-", i)}, Grouped: true})
 	}
 	for f, want := range map[filter][3]int{
 		{}:                               {2, 0, 1},

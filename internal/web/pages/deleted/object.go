@@ -6,7 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/undelete"
@@ -28,7 +28,7 @@ type objectPage struct {
 func (s section) object(r *page.Request) (_ page.Response, err error) {
 	q := r.URL.Query()
 	p := objectPage{cluster: r.Cluster}
-	p.Backup, p.Ref = q.Get("backup"), recreate.Ref{Group: q.Get("group"), Kind: q.Get("kind"), Namespace: q.Get("namespace"), Name: q.Get("name")}
+	p.Backup, p.Ref = q.Get("backup"), worklist.Ref{Group: q.Get("group"), Kind: q.Get("kind"), Namespace: q.Get("namespace"), Name: q.Get("name")}
 	if p.Kind == "" || p.Name == "" {
 		return page.Response{}, workflow.Usage(i18n.Errorf("the link has no kind or no name: open the object from the list of deleted objects"))
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow/undelete"
 )
 
@@ -26,7 +27,7 @@ type planItem struct {
 
 // InSource reports whether the object has a page. A kept volume was found in the cluster.
 func (i planItem) InSource() bool {
-	return i.Why != recreate.WhyMissing && i.Why != recreate.WhyEphemeral && i.Change != recreate.Kept
+	return i.Why != recreate.WhyMissing && i.Why != recreate.WhyEphemeral && i.Change != worklist.Kept
 }
 
 func newPlan(preview undelete.Preview, backup string) (p plan) {

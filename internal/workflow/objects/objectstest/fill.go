@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/typed"
 )
 
 // Renewed returns the last renewal of the node's Lease, which is the estimated time of the data.
@@ -77,7 +78,7 @@ func (w *World) fill() {
 // Put writes an object of a built-in kind as an API server stores it.
 func (w *World) Put(o runtime.Object) int64 {
 	w.Helper()
-	c, err := kube.NewCodec()
+	c, err := typed.NewCodec()
 	if err != nil {
 		w.Fatal(err)
 	}
@@ -90,7 +91,7 @@ func (w *World) Put(o runtime.Object) int64 {
 
 func (w *World) encode(o runtime.Object) string {
 	w.Helper()
-	c, err := kube.NewCodec()
+	c, err := typed.NewCodec()
 	if err != nil {
 		w.Fatal(err)
 	}

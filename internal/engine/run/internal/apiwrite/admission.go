@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 const (
@@ -25,18 +26,18 @@ const (
 type admissionGate struct {
 	*creator
 	// quotas and hasNewHooks describe what was written since the last workload.
-	quotas      []recreate.Item
+	quotas      []worklist.Item
 	hasNewHooks bool
 	// serversDue is when the wait for servers ends. It is zero until that begins.
 	serversDue time.Time
 }
 
 // before waits until a batch of one kind may be written. rest are the objects that follow it.
-func (g *admissionGate) before(ctx context.Context, batch, rest []recreate.Item) error {
+func (g *admissionGate) before(ctx context.Context, batch, rest []worklist.Item) error {
 	switch first := batch[0]; {
 	case first.IsQuota():
 		g.quotas = append(g.quotas, batch...)
-	case first.IsAdmission() && slices.ContainsFunc(rest, recreate.Item.IsWorkload):
+	case first.IsAdmission() && slices.ContainsFunc(rest, worklist.Item.IsWorkload):
 		g.hasNewHooks = true
 		return g.awaitServers(ctx, batch)
 	case first.IsWorkload():
@@ -51,7 +52,7 @@ func (g *admissionGate) before(ctx context.Context, batch, rest []recreate.Item)
 
 func (g *admissionGate) awaitQuotas(ctx context.Context) {
 	for range wait.UpTo(ctx, quotaTimeout, 100*time.Millisecond) {
-		g.quotas = slices.DeleteFunc(g.quotas, func(quota recreate.Item) bool {
+		g.quotas = slices.DeleteFunc(g.quotas, func(quota worklist.Item) bool {
 			live, _, err := g.api.Live(ctx, quota.Ref)
 			return err == nil && len(edit.Map(live, "status", "hard")) >= len(edit.Map(live, "spec", "hard"))
 		})
@@ -76,7 +77,7 @@ func (g *admissionGate) hasNoNodes(ctx context.Context) bool {
 
 // awaitServers waits for the Services of webhooks. One that is registered earlier could block its own
 // server's pods or, if it fails open, miss the others.
-func (g *admissionGate) awaitServers(ctx context.Context, hooks []recreate.Item) error {
+func (g *admissionGate) awaitServers(ctx context.Context, hooks []worklist.Item) error {
 	if g.hasNoNodes(ctx) {
 		return nil
 	}
@@ -89,7 +90,7 @@ func (g *admissionGate) awaitServers(ctx context.Context, hooks []recreate.Item)
 		}
 		o, _ := g.load(ctx, hook, true) // createOne reports a failure
 		for _, service := range recreate.CalledServices(recreate.Object{Ref: hook.Ref, Body: o.body}) {
-			if slices.ContainsFunc(g.Objects, func(i recreate.Item) bool { return i.ID() == service }) {
+			if slices.ContainsFunc(g.Objects, func(i worklist.Item) bool { return i.ID() == service }) {
 				g.awaitService(ctx, service)
 			}
 		}
@@ -97,7 +98,7 @@ func (g *admissionGate) awaitServers(ctx context.Context, hooks []recreate.Item)
 	return ctx.Err()
 }
 
-func (g *admissionGate) awaitService(ctx context.Context, service recreate.Need) {
+func (g *admissionGate) awaitService(ctx context.Context, service worklist.Need) {
 	for range wait.UpTo(ctx, time.Until(g.serversDue), 500*time.Millisecond) {
 		if ready, _, err := g.api.ServiceReady(ctx, service.Namespace, service.Name); err == nil && ready {
 			return

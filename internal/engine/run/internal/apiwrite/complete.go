@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // statusIncomplete is the code of a rejection after which the object exists, so its dependents can follow.
@@ -39,7 +40,7 @@ func (m *creator) patch(ctx context.Context, path string, fields edit.Object) er
 // needsStatus reports whether a new object has a status to restore that the live one lacks.
 func (o staged) needsStatus(live map[string]any) bool {
 	status := o.body["status"]
-	return status != nil && o.Change == recreate.Created && !reflect.DeepEqual(status, live["status"])
+	return status != nil && o.Change == worklist.Created && !reflect.DeepEqual(status, live["status"])
 }
 
 // mayBeUnfinished reports whether an earlier run may have been killed between creating an object and
@@ -72,7 +73,7 @@ func (m *creator) restoreStatus(ctx context.Context, o staged, live map[string]a
 // restoreManagers returns an object's fields to their former managers. The case remains a manager,
 // because that identifies its writes, but of a field that does not exist.
 func (m *creator) restoreManagers(ctx context.Context, o staged, live map[string]any) error {
-	if len(o.managers) == 0 || o.Change == recreate.Merged || recreate.Overwritten(live, m.Manager) {
+	if len(o.managers) == 0 || o.Change == worklist.Merged || recreate.Overwritten(live, m.Manager) {
 		return nil
 	}
 	own := edit.Object{"manager": m.Manager, "operation": "Update", "apiVersion": o.APIVersion(), "fieldsType": "FieldsV1",
@@ -85,7 +86,7 @@ func (m *creator) restoreManagers(ctx context.Context, o staged, live map[string
 const crdTimeout = 30 * time.Second
 
 // awaitEstablished waits until objects of a new CRD can be created.
-func (m *creator) awaitEstablished(ctx context.Context, i recreate.Item) error {
+func (m *creator) awaitEstablished(ctx context.Context, i worklist.Item) error {
 	for range wait.UpTo(ctx, crdTimeout, 100*time.Millisecond) {
 		live, there, err := m.api.Live(ctx, i.Ref)
 		if err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // CreateResult is the result of Create.
@@ -30,7 +31,7 @@ type CreateResult struct {
 // Create recreates all objects, in order. Objects that the API server rejects are retried after the
 // others, because they may depend on them. It returns an error for those that are still rejected.
 // Objects that need it (recreate.NeedsPause) stay paused until all objects exist.
-func Create(ctx context.Context, c *client.Client, w recreate.Work, count func(int)) (CreateResult, error) {
+func Create(ctx context.Context, c *client.Client, w worklist.Work, count func(int)) (CreateResult, error) {
 	log, err := readWriteLog(w.Aside)
 	if err != nil {
 		return CreateResult{}, err
@@ -74,7 +75,7 @@ func Create(ctx context.Context, c *client.Client, w recreate.Work, count func(i
 }
 
 // explain returns the first rejections, followed by their possible causes and their consequences.
-func (m *creator) explain(ctx context.Context, refused []error, paused []recreate.Item) error {
+func (m *creator) explain(ctx context.Context, refused []error, paused []worklist.Item) error {
 	refused = refused[:min(len(refused), 10)]
 	if advice := m.api.WebhookAdvice(ctx, errors.Join(refused...).Error()); !advice.IsZero() {
 		refused = append(refused, i18n.Errorf("%s", advice))
@@ -91,7 +92,7 @@ func (m *creator) explain(ctx context.Context, refused []error, paused []recreat
 const maxAttempts = 5
 
 type creator struct {
-	recreate.Work
+	worklist.Work
 	api      *recreate.API
 	log      *writeLog
 	contents contents
@@ -101,7 +102,7 @@ type creator struct {
 	mu     sync.Mutex
 	result CreateResult
 	// refused is the set of objects that the current pass could not create.
-	refused map[recreate.Need]bool
+	refused map[worklist.Need]bool
 	// deniedCount counts those that failed as bad requests, which is how a webhook denies an object.
 	deniedCount int
 }
@@ -123,8 +124,8 @@ func (e *rejection) Unwrap() error   { return &client.StatusError{Code: e.code, 
 
 // pass tries to create each object once, and returns the rejected ones with the reasons. It stops
 // at any other error, such as an API server that does not respond.
-func (m *creator) pass(ctx context.Context, gate *admissionGate, all []recreate.Item, count func(int)) (left []recreate.Item, refused []error, err error) {
-	m.refused, m.deniedCount = map[recreate.Need]bool{}, 0
+func (m *creator) pass(ctx context.Context, gate *admissionGate, all []worklist.Item, count func(int)) (left []worklist.Item, refused []error, err error) {
+	m.refused, m.deniedCount = map[worklist.Need]bool{}, 0
 	rest := all
 	for _, batch := range recreate.ByKind(all) {
 		rest = rest[len(batch):]
@@ -163,7 +164,7 @@ var (
 )
 
 // tally counts an object that is done. Otherwise it returns err, the result of createOne.
-func (m *creator) tally(i recreate.Item, err error, count func(int)) error {
+func (m *creator) tally(i worklist.Item, err error, count func(int)) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
@@ -179,7 +180,7 @@ func (m *creator) tally(i recreate.Item, err error, count func(int)) error {
 }
 
 // refuse records a rejected object, and returns the error to show for it.
-func (m *creator) refuse(i recreate.Item, err error) error {
+func (m *creator) refuse(i worklist.Item, err error) error {
 	m.refused[i.ID()] = !client.HasStatus(err, statusIncomplete)
 	if client.HasStatus(err, http.StatusBadRequest) {
 		m.deniedCount++
@@ -193,7 +194,7 @@ func (m *creator) refuse(i recreate.Item, err error) error {
 
 // createOne writes one object. It creates a new object without reading it first, because the API
 // server reports a conflict if it exists. inOrder is false while others of its kind are being written.
-func (m *creator) createOne(ctx context.Context, i recreate.Item, inOrder bool) error {
+func (m *creator) createOne(ctx context.Context, i worklist.Item, inOrder bool) error {
 	if m.log.has(i.Ref) {
 		return nil
 	}
@@ -204,12 +205,12 @@ func (m *creator) createOne(ctx context.Context, i recreate.Item, inOrder bool) 
 	if err != nil {
 		return err
 	}
-	if i.Change == recreate.Created {
+	if i.Change == worklist.Created {
 		if err := m.write(ctx, o, nil, false); !client.HasStatus(err, http.StatusConflict) {
 			return err
 		}
 	}
-	volume, isBoundClaim := recreate.VolumeOf(i.Ref, o.body)
+	volume, isBoundClaim := worklist.VolumeOf(i.Ref, o.body)
 	live, found, err := m.api.Live(ctx, i.Ref)
 	switch {
 	case err != nil:
@@ -221,13 +222,13 @@ func (m *creator) createOne(ctx context.Context, i recreate.Item, inOrder bool) 
 			return err
 		}
 		return m.adopt(i, live)
-	case i.Change == recreate.Kept:
+	case i.Change == worklist.Kept:
 		return m.keepVolume(ctx, i, live, found)
 	case found && m.mayBeUnfinished(o, live):
 		return rejectf(statusIncomplete, "it exists without its former status, and the API server has not recorded whether Salvor created it: check the object and set its status yourself")
 	case found && isBoundClaim && !hasVolume(live, o.body):
 		return rejectf(http.StatusConflict, "another client has created it without its volume %s: run salvor undelete again with --rebind", volume.Name)
-	case found && i.Change == recreate.Created:
+	case found && i.Change == worklist.Created:
 		return errCreatedByOthers
 	}
 	return m.write(ctx, o, live, found)
@@ -239,15 +240,15 @@ func (m *creator) wrote(live map[string]any) bool {
 
 // staged is an object with the content to send, and the field managers to set afterwards.
 type staged struct {
-	recreate.Item
+	worklist.Item
 	body     map[string]any
 	managers []any
 }
 
 // load returns the object to send, with owner references that point to the current owners.
-func (m *creator) load(ctx context.Context, i recreate.Item, inOrder bool) (staged, error) {
+func (m *creator) load(ctx context.Context, i worklist.Item, inOrder bool) (staged, error) {
 	o := staged{Item: i}
-	if i.Change == recreate.Kept {
+	if i.Change == worklist.Kept {
 		return o, nil
 	}
 	var err error
@@ -263,11 +264,11 @@ func (m *creator) load(ctx context.Context, i recreate.Item, inOrder bool) (stag
 		}
 	}
 	o.managers = recreate.TakeManagers(o.body)
-	_, err = recreate.Link(o.body, i.Namespace, func(w recreate.Ref) (string, bool, error) { return m.api.UID(ctx, w) })
+	_, err = recreate.Link(o.body, i.Namespace, func(w worklist.Ref) (string, bool, error) { return m.api.UID(ctx, w) })
 	return o, err
 }
 
-func (m *creator) content(i recreate.Item) (map[string]any, error) {
+func (m *creator) content(i worklist.Item) (map[string]any, error) {
 	content, err := m.contents.read(i.SHA256)
 	if content == nil {
 		return nil, cmp.Or(err, i18n.Errorf("its content is missing from %s, where it was copied for this case", m.From))
@@ -276,7 +277,7 @@ func (m *creator) content(i recreate.Item) (map[string]any, error) {
 }
 
 // post creates an object. A Service gets a new address or port if another one has taken it since.
-func (m *creator) post(ctx context.Context, i recreate.Item, body map[string]any) (map[string]any, error) {
+func (m *creator) post(ctx context.Context, i worklist.Item, body map[string]any) (map[string]any, error) {
 	for {
 		after, _, err := m.api.Create(ctx, i.Collection(), body, client.WriteOptions{Manager: m.Manager})
 		if len(recreate.DropAllocated(body, err)) == 0 {
@@ -289,7 +290,7 @@ func (m *creator) post(ctx context.Context, i recreate.Item, body map[string]any
 func (m *creator) write(ctx context.Context, o staged, live map[string]any, found bool) (err error) {
 	i := o.Item
 	var mergedInto map[string]any
-	if i.Change == recreate.Merged {
+	if i.Change == worklist.Merged {
 		mergedInto = live
 	}
 	body := recreate.PauseUntilRestored(recreate.Object{Ref: i.Ref, Body: o.body}, mergedInto)
@@ -301,7 +302,7 @@ func (m *creator) write(ctx context.Context, o staged, live map[string]any, foun
 	var after map[string]any
 	options := client.WriteOptions{Manager: m.Manager}
 	switch {
-	case i.Change == recreate.Merged:
+	case i.Change == worklist.Merged:
 		after, _, err = m.api.Merge(ctx, i.Path(), body, options)
 	case found:
 		after, _, err = m.api.Replace(ctx, i.Path(), recreate.ForReplace(i.Ref, body, live), options)
@@ -317,7 +318,7 @@ func (m *creator) write(ctx context.Context, o staged, live map[string]any, foun
 	return m.record(i, after)
 }
 
-func (m *creator) record(i recreate.Item, written map[string]any) error {
+func (m *creator) record(i worklist.Item, written map[string]any) error {
 	fingerprint, err := recreate.Fingerprint(i.Ref, written)
 	if err != nil {
 		return err
@@ -326,7 +327,7 @@ func (m *creator) record(i recreate.Item, written map[string]any) error {
 }
 
 // adopt records an object that an interrupted attempt wrote but did not record.
-func (m *creator) adopt(i recreate.Item, live map[string]any) error {
+func (m *creator) adopt(i worklist.Item, live map[string]any) error {
 	if recreate.Overwritten(live, m.Manager) {
 		return m.recordAs(i, live, "")
 	}
@@ -334,7 +335,7 @@ func (m *creator) adopt(i recreate.Item, live map[string]any) error {
 }
 
 // recordAs adds a write to the log. fingerprint is "" if another client has changed the object since.
-func (m *creator) recordAs(i recreate.Item, written map[string]any, fingerprint string) error {
+func (m *creator) recordAs(i worklist.Item, written map[string]any, fingerprint string) error {
 	uid, _ := recreate.Identity(written)
 	_, wasSaved, err := m.log.loadSaved(i)
 	if err != nil {
@@ -344,7 +345,7 @@ func (m *creator) recordAs(i recreate.Item, written map[string]any, fingerprint 
 }
 
 // keepVolume retains a volume for its PVC. This is never undone, because the volume would be deleted.
-func (m *creator) keepVolume(ctx context.Context, i recreate.Item, live map[string]any, found bool) error {
+func (m *creator) keepVolume(ctx context.Context, i worklist.Item, live map[string]any, found bool) error {
 	if !found {
 		return rejectf(http.StatusNotFound, "the volume has been deleted since the plan was made")
 	}

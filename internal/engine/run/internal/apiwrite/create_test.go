@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/test/apiserver"
 )
 
@@ -23,10 +24,10 @@ type fields = map[string]any
 type cluster struct {
 	*testing.T
 	*client.Client
-	recreate.Work
+	worklist.Work
 }
 
-func (c *cluster) add(change recreate.Change, r recreate.Ref, body fields) {
+func (c *cluster) add(change worklist.Change, r worklist.Ref, body fields) {
 	c.Helper()
 	body["apiVersion"], body["kind"] = r.APIVersion(), r.Kind
 	m, _ := body["metadata"].(fields)
@@ -42,7 +43,7 @@ func (c *cluster) add(change recreate.Change, r recreate.Ref, body fields) {
 	c.must(err)
 	c.must(os.MkdirAll(c.From, 0o700))
 	c.must(os.WriteFile(filepath.Join(c.From, recreate.Digest(b)), append(b, '\n'), 0o600))
-	c.Objects = append(c.Objects, recreate.Item{Ref: r, Change: change, SHA256: recreate.Digest(b)})
+	c.Objects = append(c.Objects, worklist.Item{Ref: r, Change: change, SHA256: recreate.Digest(b)})
 }
 
 func (c *cluster) must(err error) {
@@ -52,7 +53,7 @@ func (c *cluster) must(err error) {
 	}
 }
 
-func (c *cluster) there(r recreate.Ref) (fields, bool) {
+func (c *cluster) there(r worklist.Ref) (fields, bool) {
 	c.Helper()
 	o, there, err := c.Object(c.Context(), r.Path())
 	c.must(err)
@@ -62,15 +63,15 @@ func (c *cluster) there(r recreate.Ref) (fields, bool) {
 	return o, there
 }
 
-func ref(group, version, resource, kind, namespace, name string) recreate.Ref {
-	return recreate.Ref{Group: group, Version: version, Resource: resource, Kind: kind, Namespace: namespace, Name: name}
+func ref(group, version, resource, kind, namespace, name string) worklist.Ref {
+	return worklist.Ref{Group: group, Version: version, Resource: resource, Kind: kind, Namespace: namespace, Name: name}
 }
 
-func conf(name string) recreate.Ref { return ref("", "v1", "configmaps", "ConfigMap", "shop", name) }
+func conf(name string) worklist.Ref { return ref("", "v1", "configmaps", "ConfigMap", "shop", name) }
 
-func shop() recreate.Ref { return ref("", "v1", "namespaces", "Namespace", "", "shop") }
+func shop() worklist.Ref { return ref("", "v1", "namespaces", "Namespace", "", "shop") }
 
-func widgetCRD() (recreate.Ref, fields) {
+func widgetCRD() (worklist.Ref, fields) {
 	return ref("apiextensions.k8s.io", "v1", "customresourcedefinitions", "CustomResourceDefinition", "", "widgets.example.com"),
 		fields{"spec": fields{"group": "example.com", "scope": "Namespaced", "names": fields{"plural": "widgets", "singular": "widget", "kind": "Widget", "listKind": "WidgetList"},
 			"versions": []any{fields{"name": "v1", "served": true, "storage": true, "schema": fields{"openAPIV3Schema": fields{"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}}}}
@@ -82,7 +83,7 @@ func TestIntegrationCreateAndUndo(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
 	dir := t.TempDir()
-	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	c := &cluster{t, s.Client(t), worklist.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
 	ctx := t.Context()
 	inDefault := ref("", "v1", "configmaps", "ConfigMap", "default", "there")
 	before, _, err := c.Create(ctx, inDefault.Collection(), fields{"apiVersion": "v1", "kind": "ConfigMap", "metadata": fields{"name": "there"}, "data": fields{"a": "before", "b": "stays"}}, client.WriteOptions{Manager: "people"})
@@ -91,12 +92,12 @@ func TestIntegrationCreateAndUndo(t *testing.T) {
 	crd, body := widgetCRD()
 	widget := ref("example.com", "v1", "widgets", "Widget", "shop", "main")
 	owned := fields{"metadata": fields{"ownerReferences": []any{fields{"apiVersion": "example.com/v1", "kind": "Widget", "name": "main", "uid": "old", "controller": true}}}, "data": fields{"p": "1"}}
-	c.add(recreate.Created, crd, body)
-	c.add(recreate.Created, shop(), fields{})
-	c.add(recreate.Created, widget, fields{"spec": fields{"size": 3}})
-	c.add(recreate.Created, conf("owned"), owned)
-	c.add(recreate.Created, conf("alone"), fields{"data": fields{"x": "y"}})
-	c.add(recreate.Merged, inDefault, fields{"data": fields{"a": "old"}})
+	c.add(worklist.Created, crd, body)
+	c.add(worklist.Created, shop(), fields{})
+	c.add(worklist.Created, widget, fields{"spec": fields{"size": 3}})
+	c.add(worklist.Created, conf("owned"), owned)
+	c.add(worklist.Created, conf("alone"), fields{"data": fields{"x": "y"}})
+	c.add(worklist.Merged, inDefault, fields{"data": fields{"a": "old"}})
 
 	// Interrupt after the fourth object.
 	cut, stop := context.WithCancel(ctx)
@@ -150,7 +151,7 @@ func TestIntegrationCreateAndUndo(t *testing.T) {
 	if taken.Removed != 3 || taken.Restored != 1 || len(taken.Left) != 2 {
 		t.Errorf("Undo = %+v, want 3 removed, 1 restored and 2 left", taken)
 	}
-	for r, want := range map[recreate.Ref]bool{crd: false, shop(): true, widget: false, conf("owned"): false, conf("alone"): true} {
+	for r, want := range map[worklist.Ref]bool{crd: false, shop(): true, widget: false, conf("owned"): false, conf("alone"): true} {
 		if _, there := c.there(r); there != want {
 			t.Errorf("%s exists: %v, want %v", r, there, want)
 		}
@@ -173,8 +174,8 @@ func TestIntegrationRefused(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
 	dir := t.TempDir()
-	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
-	c.add(recreate.Created, conf("no-namespace"), fields{})
+	c := &cluster{t, s.Client(t), worklist.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	c.add(worklist.Created, conf("no-namespace"), fields{})
 	good := ref("", "v1", "services", "Service", "default", "good")
 	service := func() fields {
 		return fields{"spec": fields{"type": "NodePort", "clusterIP": "10.96.5.5", "ports": []any{fields{"port": 80, "nodePort": 30555}}}}
@@ -183,7 +184,7 @@ func TestIntegrationRefused(t *testing.T) {
 	thief["metadata"] = fields{"name": "thief"}
 	_, _, err := c.Create(t.Context(), good.Collection(), thief, client.WriteOptions{Manager: "people"})
 	c.must(err)
-	c.add(recreate.Created, good, service()) // its address and port were taken since the plan was made
+	c.add(worklist.Created, good, service()) // its address and port were taken since the plan was made
 	_, err = Create(t.Context(), c.Client, c.Work, func(int) {})
 	if err == nil || !strings.Contains(err.Error(), "1 of 2 objects could not be created") || !strings.Contains(err.Error(), `"shop" not found`) {
 		t.Errorf("got %v, want an error about the missing namespace", err)
@@ -206,9 +207,9 @@ func TestIntegrationAdopted(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
 	dir := t.TempDir()
-	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	c := &cluster{t, s.Client(t), worklist.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
 	for _, name := range []string{"changed", "untouched"} {
-		c.add(recreate.Created, ref("", "v1", "configmaps", "ConfigMap", "default", name), fields{"data": fields{"a": "b"}})
+		c.add(worklist.Created, ref("", "v1", "configmaps", "ConfigMap", "default", name), fields{"data": fields{"a": "b"}})
 	}
 	_, err := Create(t.Context(), c.Client, c.Work, func(int) {})
 	c.must(err)
@@ -230,14 +231,14 @@ func TestIntegrationUndoRetainsVolume(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
 	dir := t.TempDir()
-	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	c := &cluster{t, s.Client(t), worklist.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
 	volume := ref("", "v1", "persistentvolumes", "PersistentVolume", "", "disk")
 	capacity := fields{"storage": "1Gi"}
 	_, _, err := c.Create(t.Context(), volume.Collection(), fields{"apiVersion": "v1", "kind": "PersistentVolume", "metadata": fields{"name": "disk"},
 		"spec": fields{"capacity": capacity, "accessModes": []any{"ReadWriteOnce"}, "persistentVolumeReclaimPolicy": "Delete", "hostPath": fields{"path": "/data"}}}, client.WriteOptions{Manager: "people"})
 	c.must(err)
 	claim := ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "default", "data")
-	c.add(recreate.Created, claim, fields{"spec": fields{"volumeName": "disk", "accessModes": []any{"ReadWriteOnce"}, "resources": fields{"requests": capacity}}})
+	c.add(worklist.Created, claim, fields{"spec": fields{"volumeName": "disk", "accessModes": []any{"ReadWriteOnce"}, "resources": fields{"requests": capacity}}})
 	_, err = Create(t.Context(), c.Client, c.Work, func(int) {})
 	c.must(err)
 	taken, err := Undo(t.Context(), c.Client, c.Work, func(int) {})
@@ -254,11 +255,11 @@ func TestIntegrationUnchangedIsNotDone(t *testing.T) {
 	t.Parallel()
 	s := apiserver.Start(t)
 	dir := t.TempDir()
-	c := &cluster{t, s.Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	c := &cluster{t, s.Client(t), worklist.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
 	there := ref("", "v1", "configmaps", "ConfigMap", "default", "there")
 	_, _, err := c.Create(t.Context(), there.Collection(), fields{"apiVersion": "v1", "kind": "ConfigMap", "metadata": fields{"name": "there"}}, client.WriteOptions{Manager: "people"})
 	c.must(err)
-	c.add(recreate.Merged, there, fields{"data": fields{"a": "old"}})
+	c.add(worklist.Merged, there, fields{"data": fields{"a": "old"}})
 	c.must(os.Rename(c.From, c.From+".lost"))
 	if _, err := Create(t.Context(), c.Client, c.Work, func(int) {}); err == nil {
 		t.Error("Create succeeded without contents, want an error")
@@ -279,22 +280,22 @@ func TestIntegrationUnchangedIsNotDone(t *testing.T) {
 func TestIntegrationRejectedObjectBlocksDependents(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	c := &cluster{t, apiserver.Start(t).Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	c := &cluster{t, apiserver.Start(t).Client(t), worklist.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
 	set, labels := ref("apps", "v1", "statefulsets", "StatefulSet", "shop", "db"), fields{"a": "b"}
 	claim := recreate.Object{Ref: ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "shop", "data-db-0"), Body: fields{}} // not valid
 	body := fields{"spec": fields{"selector": fields{"matchLabels": labels},
 		"template": fields{"metadata": fields{"labels": labels}, "spec": fields{"containers": []any{fields{"name": "c", "image": "i"}}}},
 		"volumeClaimTemplates": []any{fields{"metadata": fields{"name": "data"},
 			"spec": fields{"accessModes": []any{"ReadWriteOnce"}, "resources": fields{"requests": fields{"storage": "1Gi"}}}}}}}
-	c.add(recreate.Created, shop(), fields{})
-	c.add(recreate.Created, claim.Ref, claim.Body)
-	c.add(recreate.Created, set, body)
-	c.add(recreate.Created, conf("owned"), fields{"metadata": fields{"ownerReferences": []any{fields{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": "old"}}}})
-	c.add(recreate.Created, conf("alone"), fields{})
+	c.add(worklist.Created, shop(), fields{})
+	c.add(worklist.Created, claim.Ref, claim.Body)
+	c.add(worklist.Created, set, body)
+	c.add(worklist.Created, conf("owned"), fields{"metadata": fields{"ownerReferences": []any{fields{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": "old"}}}})
+	c.add(worklist.Created, conf("alone"), fields{})
 	if _, err := Create(t.Context(), c.Client, c.Work, func(int) {}); err == nil || !strings.Contains(err.Error(), "depends on PersistentVolumeClaim data-db-0") {
 		t.Errorf("got %v, want an error that names the PVC", err)
 	}
-	for r, want := range map[recreate.Ref]bool{set: false, conf("owned"): false, conf("alone"): true} {
+	for r, want := range map[worklist.Ref]bool{set: false, conf("owned"): false, conf("alone"): true} {
 		if _, there := c.there(r); there != want {
 			t.Errorf("%s exists: %v, want %v", r, there, want)
 		}
@@ -309,15 +310,15 @@ func TestIntegrationRejectedObjectBlocksDependents(t *testing.T) {
 // A resume must not take a custom resource as done while its status is missing.
 func TestIntegrationRejectedStatusIsNotDone(t *testing.T) {
 	t.Parallel()
-	c := &cluster{t, apiserver.Start(t).Client(t), recreate.Work{From: t.TempDir(), Aside: t.TempDir(), Manager: "salvor-test"}}
+	c := &cluster{t, apiserver.Start(t).Client(t), worklist.Work{From: t.TempDir(), Aside: t.TempDir(), Manager: "salvor-test"}}
 	crd, body := widgetCRD()
 	edit.Map(body, "spec")["versions"] = []any{fields{"name": "v1", "served": true, "storage": true, "subresources": fields{"status": fields{}},
 		"schema": fields{"openAPIV3Schema": fields{"type": "object", "properties": fields{"status": fields{"type": "object", "minProperties": 2, "x-kubernetes-preserve-unknown-fields": true}}}}}}
 	widget := ref("example.com", "v1", "widgets", "Widget", "default", "main")
-	c.add(recreate.Created, crd, body)
-	c.add(recreate.Created, widget, fields{"metadata": fields{"labels": fields{"app": "shop"}}, "status": fields{"phase": "Ready"}})
+	c.add(worklist.Created, crd, body)
+	c.add(worklist.Created, widget, fields{"metadata": fields{"labels": fields{"app": "shop"}}, "status": fields{"phase": "Ready"}})
 	mistyped := ref("example.com", "v1", "widgets", "Widget", "default", "mistyped")
-	c.add(recreate.Created, mistyped, fields{"status": "text"})
+	c.add(worklist.Created, mistyped, fields{"status": "text"})
 	for _, run := range []string{"first run", "resume", "resume after a kill"} {
 		if run == "resume after a kill" { // right after the create request
 			live, _ := c.there(mistyped)

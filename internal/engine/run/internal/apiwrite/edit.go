@@ -12,10 +12,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // editOne changes, recreates or deletes an existing object, which it saves first.
-func (m *creator) editOne(ctx context.Context, i recreate.Item) error {
+func (m *creator) editOne(ctx context.Context, i worklist.Item) error {
 	content, err := m.content(i)
 	if err != nil {
 		return err
@@ -30,13 +31,13 @@ func (m *creator) editOne(ctx context.Context, i recreate.Item) error {
 	switch {
 	case err != nil:
 		return err
-	case !isIntact && i.Change == recreate.Removed:
+	case !isIntact && i.Change == worklist.Removed:
 		return m.log.add(Record{Item: i, Replaced: wasBegun})
-	case !isIntact && i.Change == recreate.Recreated && wasBegun:
+	case !isIntact && i.Change == worklist.Recreated && wasBegun:
 		return m.recreateOne(ctx, i, e.From, e.To)
 	case !isIntact:
 		return rejectf(http.StatusNotFound, "it has been deleted since the plan was made")
-	case i.Change == recreate.Removed:
+	case i.Change == worklist.Removed:
 		return m.removeOne(ctx, i, live)
 	}
 	body, conflicts := e.On(live)
@@ -48,7 +49,7 @@ func (m *creator) editOne(ctx context.Context, i recreate.Item) error {
 			return err
 		}
 	}
-	if i.Change == recreate.Recreated {
+	if i.Change == worklist.Recreated {
 		return m.recreateOne(ctx, i, live, body)
 	}
 	return m.update(ctx, staged{i, body, e.Managers()})
@@ -69,7 +70,7 @@ func (m *creator) update(ctx context.Context, o staged) error {
 	return m.record(o.Item, after)
 }
 
-func (m *creator) removeOne(ctx context.Context, i recreate.Item, live map[string]any) error {
+func (m *creator) removeOne(ctx context.Context, i worklist.Item, live map[string]any) error {
 	if err := m.log.save(i, live); err != nil {
 		return err
 	}
@@ -80,7 +81,7 @@ func (m *creator) removeOne(ctx context.Context, i recreate.Item, live map[strin
 	return m.log.add(Record{Item: i, Replaced: true})
 }
 
-func (m *creator) recreateOne(ctx context.Context, i recreate.Item, former, body map[string]any) error {
+func (m *creator) recreateOne(ctx context.Context, i worklist.Item, former, body map[string]any) error {
 	after, err := m.swap(ctx, i, former, body)
 	if err != nil {
 		return err
@@ -92,7 +93,7 @@ func (m *creator) recreateOne(ctx context.Context, i recreate.Item, former, body
 const deletionTimeout = 2 * time.Minute
 
 // swap deletes an object if it still exists, and creates another of the same name. former may be nil.
-func (m *creator) swap(ctx context.Context, i recreate.Item, former, body map[string]any) (map[string]any, error) {
+func (m *creator) swap(ctx context.Context, i worklist.Item, former, body map[string]any) (map[string]any, error) {
 	formerUID, _ := recreate.Identity(former)
 	for range wait.UpTo(ctx, deletionTimeout, 100*time.Millisecond) {
 		live, found, err := m.api.Live(ctx, i.Ref)
@@ -115,10 +116,10 @@ func (m *creator) swap(ctx context.Context, i recreate.Item, former, body map[st
 	return nil, cmp.Or(ctx.Err(), rejectf(http.StatusBadRequest, "an object with this name is still being deleted"))
 }
 
-func (m *creator) createAgain(ctx context.Context, i recreate.Item, body map[string]any) (map[string]any, error) {
+func (m *creator) createAgain(ctx context.Context, i worklist.Item, body map[string]any) (map[string]any, error) {
 	o := staged{Item: i, body: recreate.AsNew(i.Ref, body)}
-	o.Change, o.managers = recreate.Created, recreate.TakeManagers(o.body)
-	if _, err := recreate.Link(o.body, i.Namespace, func(w recreate.Ref) (string, bool, error) { return m.api.UID(ctx, w) }); err != nil {
+	o.Change, o.managers = worklist.Created, recreate.TakeManagers(o.body)
+	if _, err := recreate.Link(o.body, i.Namespace, func(w worklist.Ref) (string, bool, error) { return m.api.UID(ctx, w) }); err != nil {
 		return nil, err
 	}
 	after, err := m.post(ctx, i, o.body)
@@ -129,7 +130,7 @@ func (m *creator) createAgain(ctx context.Context, i recreate.Item, body map[str
 }
 
 // undoDeletion brings back an object that editOne has deleted, whether or not it has created it again.
-func (b *undoer) undoDeletion(ctx context.Context, i recreate.Item) error {
+func (b *undoer) undoDeletion(ctx context.Context, i worklist.Item) error {
 	former, wasSaved, err := b.log.loadSaved(i)
 	if err != nil || !wasSaved {
 		return err

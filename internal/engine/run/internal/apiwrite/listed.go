@@ -6,16 +6,16 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
-func listDir(w recreate.ListedWork) string { return filepath.Join(w.Aside, "list") }
+func listDir(w worklist.ListedWork) string { return filepath.Join(w.Aside, "list") }
 
 // ReadList returns the work with all the objects of its list.
-func ReadList(w recreate.ListedWork) (recreate.Work, error) {
-	out := w.With(make([]recreate.Item, 0, w.List.Count))
+func ReadList(w worklist.ListedWork) (worklist.Work, error) {
+	out := w.With(make([]worklist.Item, 0, w.List.Count))
 	err := eachPage(w, func(_ string, page []byte) error {
-		var items []recreate.Item
+		var items []worklist.Item
 		err := json.Unmarshal(page, &items)
 		out.Objects = append(out.Objects, items...)
 		return err
@@ -24,7 +24,7 @@ func ReadList(w recreate.ListedWork) (recreate.Work, error) {
 }
 
 // KeepList copies the list's pages to w.Aside, because Create removes w.From and a rollback needs them.
-func KeepList(w recreate.ListedWork) error {
+func KeepList(w worklist.ListedWork) error {
 	if err := durable.MakeDir(listDir(w)); err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func KeepList(w recreate.ListedWork) error {
 }
 
 // eachPage visits the pages in order. It prefers the kept copy, which is much faster to index.
-func eachPage(w recreate.ListedWork, visit func(digest string, page []byte) error) error {
+func eachPage(w worklist.ListedWork, visit func(digest string, page []byte) error) error {
 	left := w.List.Pages
 	for _, dir := range []string{listDir(w), w.From} {
 		index, err := indexContents(dir)

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/kube/client"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/test/apiserver"
 )
 
@@ -14,7 +14,7 @@ import (
 func TestIntegrationLargeIntegers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	c := &cluster{t, apiserver.Start(t).Client(t), recreate.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+	c := &cluster{t, apiserver.Start(t).Client(t), worklist.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
 	job := ref("batch", "v1", "jobs", "Job", "default", "j")
 	body := func(seconds int64) fields {
 		pod := fields{"restartPolicy": "Never", "containers": []any{fields{"name": "c", "image": "i"}}}
@@ -36,7 +36,7 @@ func TestIntegrationLargeIntegers(t *testing.T) {
 	if got := created["spec"].(fields)["activeDeadlineSeconds"]; got != int64(2234567890123456789) {
 		t.Errorf("the response was decoded as %T %[1]v", got)
 	}
-	c.add(recreate.Replaced, job, body(1234567890123456789))
+	c.add(worklist.Replaced, job, body(1234567890123456789))
 	_, err = Create(t.Context(), c.Client, c.Work, func(int) {})
 	c.must(err)
 	expect("1234567890123456789")

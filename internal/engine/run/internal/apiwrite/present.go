@@ -7,10 +7,11 @@ import (
 
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // AllPresent reports whether all objects exist, those that existed before have been changed, and the removed ones are gone.
-func AllPresent(ctx context.Context, c *client.Client, w recreate.Work) (bool, error) {
+func AllPresent(ctx context.Context, c *client.Client, w worklist.Work) (bool, error) {
 	log, err := readWriteLog(w.Aside)
 	if err != nil || !log.begun {
 		return false, err
@@ -22,8 +23,8 @@ func AllPresent(ctx context.Context, c *client.Client, w recreate.Work) (bool, e
 		if isUnfinished && i.Custom() && !log.has(i.Ref) {
 			return false, nil // it may exist without its status
 		}
-		isWritten := i.Change == recreate.Created || log.has(i.Ref)
-		mustExist := i.Change != recreate.Removed
+		isWritten := i.Change == worklist.Created || log.has(i.Ref)
+		mustExist := i.Change != worklist.Removed
 		if mustExist && isWritten && listed[resourcePath(i)][strings.TrimPrefix(i.Namespace+"/"+i.Name, "/")] {
 			continue
 		}
@@ -38,13 +39,13 @@ func AllPresent(ctx context.Context, c *client.Client, w recreate.Work) (bool, e
 	return true, nil
 }
 
-func resourcePath(i recreate.Item) string { return i.Root() + "/" + i.Resource }
+func resourcePath(i worklist.Item) string { return i.Root() + "/" + i.Resource }
 
 // minToList is the number of objects of a resource from which one list is cheaper than a request for each.
 const minToList = 200
 
 // listNames returns the existing names of the resources that have many items, by resourcePath.
-func listNames(ctx context.Context, c *client.Client, items []recreate.Item) map[string]map[string]bool {
+func listNames(ctx context.Context, c *client.Client, items []worklist.Item) map[string]map[string]bool {
 	counts, listed := map[string]int{}, map[string]map[string]bool{}
 	for _, i := range items {
 		path := resourcePath(i)

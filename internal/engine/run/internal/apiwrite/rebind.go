@@ -12,13 +12,14 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // rebindTimeout allows for the pods' grace periods.
 const rebindTimeout = 5 * time.Minute
 
 // Unbound returns the PVCs that are not bound to their wanted volumes.
-func Unbound(ctx context.Context, c *client.Client, all []recreate.Rebinding) (left []recreate.Rebinding, err error) {
+func Unbound(ctx context.Context, c *client.Client, all []worklist.Rebinding) (left []worklist.Rebinding, err error) {
 	for _, r := range all {
 		live, _, err := c.Object(ctx, r.Claim.Path())
 		if err != nil {
@@ -38,9 +39,9 @@ func hasVolume(live, wanted map[string]any) bool {
 // Rebind recreates PVCs on other volumes, and retains both volumes. It deletes the pods that use them
 // instead of scaling their workloads, which an operator or a GitOps tool would revert. If one of those
 // recreates a PVC first, it gets the wanted volume too, because that is reserved for it.
-func Rebind(ctx context.Context, c *client.Client, all []recreate.Rebinding, manager string) error {
+func Rebind(ctx context.Context, c *client.Client, all []worklist.Rebinding, manager string) error {
 	b := rebinder{recreate.NewAPI(c), client.WriteOptions{Manager: manager}}
-	var waitingFor recreate.Ref
+	var waitingFor worklist.Ref
 	for range wait.UpTo(ctx, rebindTimeout, 500*time.Millisecond) {
 		left, err := Unbound(ctx, c, all)
 		if err != nil || len(left) == 0 {
@@ -60,8 +61,8 @@ type rebinder struct {
 }
 
 // advance completes each stage for all PVCs before the next, so that no pod starts with a mix of volumes.
-func (b rebinder) advance(ctx context.Context, all []recreate.Rebinding) error {
-	for _, stage := range []func(context.Context, recreate.Rebinding, map[string]any) error{b.reserve, b.deleteClaim, b.replaceClaim} {
+func (b rebinder) advance(ctx context.Context, all []worklist.Rebinding) error {
+	for _, stage := range []func(context.Context, worklist.Rebinding, map[string]any) error{b.reserve, b.deleteClaim, b.replaceClaim} {
 		for _, r := range all {
 			live, _, err := b.Live(ctx, r.Claim)
 			if err == nil {
@@ -76,7 +77,7 @@ func (b rebinder) advance(ctx context.Context, all []recreate.Rebinding) error {
 }
 
 // reserve checks that a PVC can be moved, and keeps the wanted volume for it.
-func (b rebinder) reserve(ctx context.Context, r recreate.Rebinding, live map[string]any) error {
+func (b rebinder) reserve(ctx context.Context, r worklist.Rebinding, live map[string]any) error {
 	_, unmanaged, err := b.PodsUsing(ctx, r.Claim)
 	if err != nil {
 		return err
@@ -84,7 +85,7 @@ func (b rebinder) reserve(ctx context.Context, r recreate.Rebinding, live map[st
 	if !unmanaged.IsZero() && !hasVolume(live, r.To) {
 		return i18n.Errorf("%s", unmanaged)
 	}
-	ref, _ := recreate.VolumeOf(r.Claim, r.To)
+	ref, _ := worklist.VolumeOf(r.Claim, r.To)
 	volume, _, err := b.Live(ctx, ref)
 	if err != nil || !recreate.IsAvailableTo(volume, r.Claim) {
 		return cmp.Or(err, i18n.Errorf("%s has been deleted or given to another PVC since the plan was made", ref))
@@ -97,7 +98,7 @@ func (b rebinder) reserve(ctx context.Context, r recreate.Rebinding, live map[st
 	return err
 }
 
-func (b rebinder) deleteClaim(ctx context.Context, r recreate.Rebinding, live map[string]any) error {
+func (b rebinder) deleteClaim(ctx context.Context, r worklist.Rebinding, live map[string]any) error {
 	if live == nil || hasVolume(live, r.To) {
 		return nil
 	}
@@ -109,7 +110,7 @@ func (b rebinder) deleteClaim(ctx context.Context, r recreate.Rebinding, live ma
 }
 
 // replaceClaim deletes the pods that hold up a PVC's deletion, and creates the new PVC once it is gone.
-func (b rebinder) replaceClaim(ctx context.Context, r recreate.Rebinding, live map[string]any) error {
+func (b rebinder) replaceClaim(ctx context.Context, r worklist.Rebinding, live map[string]any) error {
 	if live == nil {
 		_, _, err := b.Create(ctx, r.Claim.Collection(), r.To, b.options)
 		if client.HasStatus(err, http.StatusForbidden) && strings.Contains(err.Error(), "exceeded quota") {

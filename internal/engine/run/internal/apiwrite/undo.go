@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // UndoResult is the result of Undo.
@@ -29,7 +30,7 @@ func (t *UndoResult) leave(why i18n.Text) {
 // Undo deletes the objects that Create created and restores those that it replaced, in reverse
 // order. It leaves an object that another client has changed since, and a namespace or CRD that
 // contains other objects. It is idempotent.
-func Undo(ctx context.Context, c *client.Client, w recreate.Work, count func(int)) (UndoResult, error) {
+func Undo(ctx context.Context, c *client.Client, w worklist.Work, count func(int)) (UndoResult, error) {
 	log, err := readWriteLog(w.Aside)
 	if err != nil {
 		return UndoResult{}, err
@@ -62,7 +63,7 @@ type undoer struct {
 }
 
 // NeedsUndo reports whether any object still exists as Create wrote it.
-func NeedsUndo(ctx context.Context, c *client.Client, w recreate.Work) (bool, error) {
+func NeedsUndo(ctx context.Context, c *client.Client, w worklist.Work) (bool, error) {
 	log, err := readWriteLog(w.Aside)
 	if err != nil {
 		return false, err
@@ -80,11 +81,11 @@ func NeedsUndo(ctx context.Context, c *client.Client, w recreate.Work) (bool, er
 const maxConflicts = 5
 
 // undoOne undoes the write of one object, unless that is already done or there is a reason to keep it.
-func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
-	if i.Change == recreate.Kept {
+func (b *undoer) undoOne(ctx context.Context, i worklist.Item) error {
+	if i.Change == worklist.Kept {
 		return nil
 	}
-	if i.Change == recreate.Removed || i.Change == recreate.Recreated {
+	if i.Change == worklist.Removed || i.Change == worklist.Recreated {
 		return b.undoDeletion(ctx, i)
 	}
 	for range maxConflicts {
@@ -126,7 +127,7 @@ func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 }
 
 // keep records why an object is left as it is. A pause is left too, because its dependents may be gone now.
-func (b *undoer) keep(r recreate.Ref, live map[string]any, why i18n.Text) {
+func (b *undoer) keep(r worklist.Ref, live map[string]any, why i18n.Text) {
 	switch {
 	case why.IsZero():
 	case recreate.IsPausedUntilRestored(live):
@@ -137,7 +138,7 @@ func (b *undoer) keep(r recreate.Ref, live map[string]any, why i18n.Text) {
 }
 
 // unblockDeletion unpauses a deleted object of this restore. Its controller would never remove its finalizer.
-func (b *undoer) unblockDeletion(ctx context.Context, r recreate.Ref, live map[string]any) error {
+func (b *undoer) unblockDeletion(ctx context.Context, r worklist.Ref, live map[string]any) error {
 	uid, _ := recreate.Identity(live)
 	if b.log.records[r].UID != uid || !recreate.IsPausedUntilRestored(live) {
 		return nil
@@ -211,8 +212,8 @@ func (b *undoer) undo(ctx context.Context, n Record, live map[string]any) error 
 }
 
 // retainVolume keeps the volume of a PVC that is about to be deleted, because it may have new data.
-func retainVolume(ctx context.Context, server *recreate.API, r recreate.Ref, live map[string]any, options client.WriteOptions) error {
-	volumeRef, bound := recreate.VolumeOf(r, live)
+func retainVolume(ctx context.Context, server *recreate.API, r worklist.Ref, live map[string]any, options client.WriteOptions) error {
+	volumeRef, bound := worklist.VolumeOf(r, live)
 	if !bound {
 		return nil
 	}

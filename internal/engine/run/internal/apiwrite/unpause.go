@@ -8,10 +8,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // pausedItems returns the objects that were written with a pause, in this run or an earlier one.
-func (m *creator) pausedItems() (paused []recreate.Item, err error) {
+func (m *creator) pausedItems() (paused []worklist.Item, err error) {
 	for _, i := range m.Objects {
 		if !i.Custom() || !m.log.has(i.Ref) {
 			continue
@@ -29,7 +30,7 @@ func (m *creator) pausedItems() (paused []recreate.Item, err error) {
 }
 
 // unpauseAll lifts the pauses, those of dependents first. It is idempotent.
-func (m *creator) unpauseAll(ctx context.Context, paused []recreate.Item) error {
+func (m *creator) unpauseAll(ctx context.Context, paused []worklist.Item) error {
 	for _, batch := range slices.Backward(recreate.ByKind(paused)) {
 		err := recreate.InParallel(ctx, len(batch), func(k int) error {
 			live, _, err := m.api.Live(ctx, batch[k].Ref)
@@ -49,7 +50,7 @@ func (m *creator) unpauseAll(ctx context.Context, paused []recreate.Item) error 
 }
 
 // unpause lifts the pause that a restore has set on a live object, if there is one.
-func (m *creator) unpause(ctx context.Context, r recreate.Ref, live map[string]any) error {
+func (m *creator) unpause(ctx context.Context, r worklist.Ref, live map[string]any) error {
 	if !recreate.IsPausedUntilRestored(live) {
 		return nil
 	}

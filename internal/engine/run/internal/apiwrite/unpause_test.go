@@ -11,21 +11,22 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/test/apiserver"
 )
 
-func capiCluster(name string) recreate.Ref {
+func capiCluster(name string) worklist.Ref {
 	return ref("cluster.x-k8s.io", "v1", "clusters", "Cluster", "default", name)
 }
 
-func composite(name string) recreate.Ref {
+func composite(name string) worklist.Ref {
 	return ref("example.org", "v1", "xnetworks", "XNetwork", "default", name)
 }
 
 // newRestore returns an empty restore into the same API server.
 func (c *cluster) newRestore(t *testing.T) *cluster {
 	dir := t.TempDir()
-	return &cluster{t, c.Client, recreate.Work{From: dir + "/from", Aside: dir + "/aside", Manager: "salvor-" + recreate.Digest([]byte(dir))[:8]}}
+	return &cluster{t, c.Client, worklist.Work{From: dir + "/from", Aside: dir + "/aside", Manager: "salvor-" + recreate.Digest([]byte(dir))[:8]}}
 }
 
 func (c *cluster) create() {
@@ -35,14 +36,14 @@ func (c *cluster) create() {
 }
 
 // addTree adds a Cluster, a composite resource and a last object, and returns the first two.
-func (c *cluster) addTree(name string) (owner, network recreate.Ref) {
+func (c *cluster) addTree(name string) (owner, network worklist.Ref) {
 	finalized := func() fields { return fields{"finalizers": []any{"example.org/cleanup"}} }
 	applied := finalized() // its managers are restored too
 	applied["managedFields"] = []any{fields{"manager": "gitops", "operation": "Apply", "apiVersion": "example.org/v1", "fieldsType": "FieldsV1",
 		"fieldsV1": fields{"f:spec": fields{"f:compositionRef": fields{"f:name": fields{}}}}}}
-	c.add(recreate.Created, capiCluster(name), fields{"metadata": finalized(), "spec": fields{}, "status": fields{"phase": "Provisioned"}})
-	c.add(recreate.Created, composite(name), fields{"metadata": applied, "spec": fields{"compositionRef": fields{"name": "aws"}}})
-	c.add(recreate.Created, ref("", "v1", "configmaps", "ConfigMap", "default", name), fields{})
+	c.add(worklist.Created, capiCluster(name), fields{"metadata": finalized(), "spec": fields{}, "status": fields{"phase": "Provisioned"}})
+	c.add(worklist.Created, composite(name), fields{"metadata": applied, "spec": fields{"compositionRef": fields{"name": "aws"}}})
+	c.add(worklist.Created, ref("", "v1", "configmaps", "ConfigMap", "default", name), fields{})
 	return capiCluster(name), composite(name)
 }
 
@@ -62,7 +63,7 @@ func (c *cluster) interrupt(n int) {
 }
 
 // wantPause checks the pause field of objects, which is absent if want is nil, and Salvor's annotation.
-func (c *cluster) wantPause(want any, byRestore bool, all ...recreate.Ref) {
+func (c *cluster) wantPause(want any, byRestore bool, all ...worklist.Ref) {
 	c.Helper()
 	for _, r := range all {
 		live, _ := c.there(r)
@@ -79,13 +80,13 @@ func (c *cluster) wantPause(want any, byRestore bool, all ...recreate.Ref) {
 func TestIntegrationPausedUntilRestored(t *testing.T) {
 	t.Parallel()
 	base := (&cluster{Client: apiserver.Start(t).Client(t)}).newRestore(t)
-	for _, r := range []recreate.Ref{capiCluster(""), composite("")} {
+	for _, r := range []worklist.Ref{capiCluster(""), composite("")} {
 		crd, body := widgetCRD()
 		crd.Name = r.Resource + "." + r.Group
 		spec := edit.Map(body, "spec")
 		spec["group"], spec["names"] = r.Group, fields{"plural": r.Resource, "kind": r.Kind}
 		edit.Map(edit.List(spec, "versions")[0])["subresources"] = fields{"status": fields{}}
-		base.add(recreate.Created, crd, body)
+		base.add(worklist.Created, crd, body)
 	}
 	base.create()
 	for name, test := range map[string]func(*cluster){
@@ -112,9 +113,9 @@ func (c *cluster) testResumeUnpauses() {
 }
 
 func (c *cluster) testOwnPauseIsKept() {
-	c.add(recreate.Created, capiCluster("on"), fields{"spec": fields{"paused": true}})
-	c.add(recreate.Created, capiCluster("off"), fields{"spec": fields{"paused": false}})
-	c.add(recreate.Created, composite("on"), fields{"metadata": fields{"annotations": fields{"crossplane.io/paused": "true"}},
+	c.add(worklist.Created, capiCluster("on"), fields{"spec": fields{"paused": true}})
+	c.add(worklist.Created, capiCluster("off"), fields{"spec": fields{"paused": false}})
+	c.add(worklist.Created, composite("on"), fields{"metadata": fields{"annotations": fields{"crossplane.io/paused": "true"}},
 		"spec": fields{"compositionRef": fields{"name": "aws"}}})
 	c.interrupt(2)
 	c.wantPause(true, true, capiCluster("on"), capiCluster("off"))
@@ -125,7 +126,7 @@ func (c *cluster) testOwnPauseIsKept() {
 
 func (c *cluster) testRejectionKeepsPause() {
 	owner, network := c.addTree("rejected")
-	c.add(recreate.Created, conf("no-namespace"), fields{})
+	c.add(worklist.Created, conf("no-namespace"), fields{})
 	if _, err := Create(c.Context(), c.Client, c.Work, func(int) {}); err == nil || !strings.Contains(err.Error(), "2 objects stay paused") {
 		c.Errorf("got %v, want an error that mentions the pause", err)
 	}
@@ -157,10 +158,10 @@ func (c *cluster) testAnotherRestoreUnpauses() {
 	body := fields{"apiVersion": owner.APIVersion(), "kind": owner.Kind, "metadata": fields{"name": owner.Name, "namespace": owner.Namespace}, "spec": fields{}}
 	answer, err := recreate.NewAPI(c.Client).Try(c.Context(),
 		recreate.Question{Objects: []recreate.Object{{Ref: owner, Body: body}}, Conflict: recreate.Skip, Manager: next.Manager})
-	if err != nil || answer.Tried[0].Change != recreate.Replaced {
+	if err != nil || answer.Tried[0].Change != worklist.Replaced {
 		c.Fatalf("got %+v, %v; want a replacement", answer, err)
 	}
-	next.add(recreate.Replaced, owner, answer.Tried[0].Body)
+	next.add(worklist.Replaced, owner, answer.Tried[0].Body)
 	next.create()
 	c.wantPause(nil, false, owner)
 }
@@ -168,13 +169,13 @@ func (c *cluster) testAnotherRestoreUnpauses() {
 // A merge keeps the live object's own pause, and a rollback brings back the object as it was.
 func (c *cluster) testExistingIsPaused() {
 	merged, replaced := capiCluster("merged"), capiCluster("replaced")
-	for r, paused := range map[recreate.Ref]any{merged: true, replaced: false} {
+	for r, paused := range map[worklist.Ref]any{merged: true, replaced: false} {
 		_, _, err := c.Create(c.Context(), r.Collection(), fields{"apiVersion": r.APIVersion(), "kind": r.Kind, "metadata": fields{"name": r.Name},
 			"spec": fields{"paused": paused}}, client.WriteOptions{Manager: "people"})
 		c.must(err)
 	}
-	c.add(recreate.Replaced, replaced, fields{"spec": fields{"old": "a"}})
-	c.add(recreate.Merged, merged, fields{"spec": fields{"old": "b"}})
+	c.add(worklist.Replaced, replaced, fields{"spec": fields{"old": "a"}})
+	c.add(worklist.Merged, merged, fields{"spec": fields{"old": "b"}})
 	c.interrupt(1)
 	c.wantPause(true, true, replaced)
 	c.create()

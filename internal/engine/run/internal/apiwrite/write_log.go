@@ -13,11 +13,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Record describes one write of an object, so that it can be undone.
 type Record struct {
-	recreate.Item
+	worklist.Item
 	UID string `json:"uid"`
 	// Fingerprint is the fingerprint of the object as it was written. It is empty if another client changed
 	// the object before the write was recorded.
@@ -31,7 +32,7 @@ type Record struct {
 type writeLog struct {
 	dir     string
 	mu      sync.Mutex // for concurrent calls to add and has
-	records map[recreate.Ref]Record
+	records map[worklist.Ref]Record
 	begun   bool // the file exists
 	file    *os.File
 }
@@ -40,7 +41,7 @@ func writeLogPath(dir string) string { return filepath.Join(dir, "made.jsonl") }
 
 // readWriteLog reads the log. It returns an empty one if the file does not exist.
 func readWriteLog(dir string) (*writeLog, error) {
-	log := &writeLog{dir: dir, records: map[recreate.Ref]Record{}}
+	log := &writeLog{dir: dir, records: map[worklist.Ref]Record{}}
 	f, err := os.Open(writeLogPath(dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return log, nil
@@ -78,7 +79,7 @@ func (n *writeLog) begin() error {
 	return durable.SyncDir(n.dir) // without the file, nothing can be undone
 }
 
-func (n *writeLog) has(r recreate.Ref) bool {
+func (n *writeLog) has(r worklist.Ref) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	_, recorded := n.records[r]
@@ -127,11 +128,11 @@ func (n *writeLog) isUnfinished(live map[string]any) bool {
 	return err == nil
 }
 
-func (n *writeLog) savedPath(i recreate.Item) string {
+func (n *writeLog) savedPath(i worklist.Item) string {
 	return filepath.Join(n.dir, "former-"+i.SHA256+".json")
 }
 
-func (n *writeLog) save(i recreate.Item, live map[string]any) error {
+func (n *writeLog) save(i worklist.Item, live map[string]any) error {
 	if err := durable.MakeDir(n.dir); err != nil {
 		return err
 	}
@@ -143,7 +144,7 @@ func (n *writeLog) save(i recreate.Item, live map[string]any) error {
 }
 
 // loadSaved reads a replaced object. It returns false if there was none.
-func (n *writeLog) loadSaved(i recreate.Item) (map[string]any, bool, error) {
+func (n *writeLog) loadSaved(i worklist.Item) (map[string]any, bool, error) {
 	b, err := os.ReadFile(n.savedPath(i))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, false, nil

@@ -1,4 +1,4 @@
-package certs
+package local
 
 import (
 	"os"
@@ -38,7 +38,7 @@ func TestIntegrationStoredValidity(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got := StoredValidity(t.Context(), cfg, "h"); !got.OK || time.Duration(got.Value) != 90*day {
+	if got := CertificateValidity(t.Context(), cfg, "h"); !got.OK || time.Duration(got.Value) != 90*24*time.Hour {
 		t.Errorf("running: got %+v, want 90 days", got)
 	}
 	// In a real cluster the key has long been in the db. A clean shutdown flushes it there.
@@ -46,10 +46,10 @@ func TestIntegrationStoredValidity(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = cmd.Wait()
-	if got := StoredValidity(t.Context(), cfg, "h"); !got.OK || time.Duration(got.Value) != 90*day {
+	if got := CertificateValidity(t.Context(), cfg, "h"); !got.OK || time.Duration(got.Value) != 90*24*time.Hour {
 		t.Errorf("stopped: got %+v, want 90 days", got)
 	}
-	if got := StoredValidity(t.Context(), cfg, "elsewhere"); got.OK {
+	if got := CertificateValidity(t.Context(), cfg, "elsewhere"); got.OK {
 		t.Errorf("on a host without a member: got %+v, want unknown", got)
 	}
 }

@@ -1,17 +1,19 @@
-package kube
+package typed
 
 import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // ReadEndpointSlice returns the Service that a stored EndpointSlice belongs to, and whether any of its
 // endpoints is ready.
 func ReadEndpointSlice(value []byte) (service string, ready bool, err error) {
 	var s discoveryv1.EndpointSlice
-	if err := decodeTyped(value, &s); err != nil {
+	if err := kube.Unmarshal(value, &s); err != nil {
 		return "", false, err
 	}
 	return s.Labels[discoveryv1.LabelServiceName], slices.ContainsFunc(s.Endpoints, EndpointReady), nil
@@ -20,7 +22,7 @@ func ReadEndpointSlice(value []byte) (service string, ready bool, err error) {
 // EndpointAddresses returns the addresses in a stored EndpointSlice.
 func EndpointAddresses(value []byte) (addresses []string, err error) {
 	var s discoveryv1.EndpointSlice
-	err = decodeTyped(value, &s)
+	err = kube.Unmarshal(value, &s)
 	for _, e := range s.Endpoints {
 		addresses = append(addresses, e.Addresses...)
 	}
@@ -36,7 +38,7 @@ func EndpointReady(e discoveryv1.Endpoint) bool {
 // or its first external IP. It returns "" for other Services.
 func ExternalAddress(value []byte) (string, error) {
 	var s corev1.Service
-	if err := decodeTyped(value, &s); err != nil {
+	if err := kube.Unmarshal(value, &s); err != nil {
 		return "", err
 	}
 	if s.Spec.Type == corev1.ServiceTypeLoadBalancer {

@@ -1,4 +1,4 @@
-package certs
+package local
 
 import (
 	"context"
@@ -16,14 +16,14 @@ import (
 // kubeadmConfig is where the API server stores kubeadm's configuration.
 const kubeadmConfig = "/configmaps/kube-system/kubeadm-config"
 
-const queryTimeout = 3 * time.Second
+const kubeadmConfigTimeout = 3 * time.Second
 
 var errFound = i18n.Errorf("found")
 
-// StoredValidity returns the certificate validity period in the cluster's kubeadm-config, or zero
+// CertificateValidity returns the certificate validity period in the cluster's kubeadm-config, or zero
 // if none is set. It queries this host's member, and reads the member's data dir if that fails, for
 // example because certificates have expired.
-func StoredValidity(ctx context.Context, cfg cluster.Config, host string) cluster.Known[cluster.Duration] {
+func CertificateValidity(ctx context.Context, cfg cluster.Config, host string) cluster.Known[cluster.Duration] {
 	why := i18n.Textf("this host has no etcd member")
 	for _, m := range cfg.Members {
 		if m.Host != host {
@@ -62,7 +62,7 @@ func readKubeadmConfig(ctx context.Context, cfg cluster.Config, m cluster.Member
 }
 
 func queryKubeadmConfig(ctx context.Context, cfg cluster.Config, m cluster.Member) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, kubeadmConfigTimeout)
 	defer cancel()
 	c, err := etcd.DialMember(ctx, m, cfg.ForHost(m.Host).Client)
 	if err != nil {

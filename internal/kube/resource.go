@@ -1,10 +1,8 @@
-package api
+package kube
 
 import (
 	"strings"
 	"sync"
-
-	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // Resource is an API resource, with its names in API paths and in etcd keys.
@@ -15,11 +13,11 @@ type Resource struct {
 	Path string
 }
 
-// ByPath returns the resource that is stored under a path relative to /registry/. For a custom
+// ResourceAt returns the resource that is stored under a path relative to /registry/. For a custom
 // resource, Kind and Namespaced are not set, because only its CRD has them. It returns false for
 // data that no API serves, and for built-in kinds that are newer than this version of Salvor or
 // were removed long ago.
-func ByPath(path string) (Resource, bool) {
+func ResourceAt(path string) (Resource, bool) {
 	if r, ok := builtinResources()[path]; ok {
 		return r, true
 	}
@@ -33,7 +31,7 @@ var builtinResources = sync.OnceValue(func() map[string]Resource {
 	add := func(group string, namespaced bool, kinds ...string) {
 		for _, k := range kinds {
 			name, kind, _ := strings.Cut(k, " ")
-			path := kube.ResourcePath(group, name)
+			path := ResourcePath(group, name)
 			all[path] = Resource{group, name, kind, namespaced, path}
 		}
 	}

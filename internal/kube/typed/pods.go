@@ -1,9 +1,11 @@
-package kube
+package typed
 
 import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // Pod is the readiness of a Pod.
@@ -52,7 +54,7 @@ func PodOf(o *corev1.Pod) (p Pod, ok bool) {
 // StoredPod decodes a stored Pod. ok is false if it has terminated or is being deleted.
 func StoredPod(value []byte) (p Pod, ok bool, err error) {
 	var o corev1.Pod
-	if err := decodeTyped(value, &o); err != nil {
+	if err := kube.Unmarshal(value, &o); err != nil {
 		return Pod{}, false, err
 	}
 	p, ok = PodOf(&o)

@@ -1,4 +1,4 @@
-package kube
+package typed
 
 import (
 	"bytes"
@@ -9,6 +9,8 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // Images returns the distinct container images of a stored Pod or Pod template, in order. It
@@ -16,9 +18,9 @@ import (
 // template at the same path as a Deployment.
 func Images(value []byte) []string {
 	var spec corev1.PodSpec
-	if bytes.HasPrefix(value, []byte(prefixProtobuf)) {
+	if bytes.HasPrefix(value, []byte(kube.PrefixProtobuf)) {
 		var envelope runtime.Unknown
-		if envelope.Unmarshal(value[len(prefixProtobuf):]) == nil {
+		if envelope.Unmarshal(value[len(kube.PrefixProtobuf):]) == nil {
 			spec = podSpecInProtobuf(envelope.Kind, envelope.Raw)
 		}
 	} else {

@@ -1,4 +1,4 @@
-package kube
+package typed
 
 import (
 	"bytes"
@@ -8,12 +8,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // IsJobActive reports whether a stored Job is neither finished nor suspended.
 func IsJobActive(value []byte) (bool, error) {
 	var j batchv1.Job
-	if err := decodeTyped(value, &j); err != nil {
+	if err := kube.Unmarshal(value, &j); err != nil {
 		return false, err
 	}
 	if j.Spec.Suspend != nil && *j.Spec.Suspend || j.Status.CompletionTime != nil {
@@ -30,7 +31,7 @@ func IsJobActive(value []byte) (bool, error) {
 // IsCronJobActive reports whether a stored CronJob is not suspended.
 func IsCronJobActive(value []byte) (bool, error) {
 	var j batchv1.CronJob
-	if err := decodeTyped(value, &j); err != nil {
+	if err := kube.Unmarshal(value, &j); err != nil {
 		return false, err
 	}
 	return j.Spec.Suspend == nil || !*j.Spec.Suspend, nil
@@ -39,7 +40,7 @@ func IsCronJobActive(value []byte) (bool, error) {
 // CanScale reports whether a stored HorizontalPodAutoscaler has more maximum than minimum replicas.
 func CanScale(value []byte) (bool, error) {
 	var h autoscalingv2.HorizontalPodAutoscaler
-	if err := decodeTyped(value, &h); err != nil {
+	if err := kube.Unmarshal(value, &h); err != nil {
 		return false, err
 	}
 	minReplicas := int32(1)
@@ -55,15 +56,15 @@ func PodNode(value []byte) (node string, runs bool, err error) {
 	ended := func(phase string) bool {
 		return phase == string(corev1.PodSucceeded) || phase == string(corev1.PodFailed)
 	}
-	if bytes.HasPrefix(value, []byte(prefixProtobuf)) {
-		node, phase, err := decodePodPlacement(value)
+	if bytes.HasPrefix(value, []byte(kube.PrefixProtobuf)) {
+		node, phase, err := kube.DecodePodPlacement(value)
 		if err != nil {
 			return "", false, i18n.Errorf("read stored pod: %w", err)
 		}
 		return node, !ended(phase), nil
 	}
 	var p corev1.Pod
-	if err := decodeTyped(value, &p); err != nil {
+	if err := kube.Unmarshal(value, &p); err != nil {
 		return "", false, err
 	}
 	return p.Spec.NodeName, !ended(string(p.Status.Phase)), nil

@@ -1,4 +1,4 @@
-package recreate
+package worklist
 
 // Mode is the purpose of a restore. It decides what the restored objects may act on.
 type Mode string

@@ -1,4 +1,4 @@
-package agentsetup
+package agentdeploy
 
 import (
 	"testing"

@@ -1,4 +1,4 @@
-package quarantine
+package survey
 
 import (
 	"encoding/binary"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
 // writeDB creates an etcd db in which some keys have the same value.
@@ -60,7 +61,7 @@ func TestSurveyFindsTheEtcdPrefix(t *testing.T) {
 		{keys: []string{"/registry" + system, "/prod" + system}, hasObstacle: true},
 		{keys: []string{"/registry" + system, "/prod" + system}, free: true},
 	} {
-		p, err := Survey(t.Context(), Question{DB: writeDB(t, namespace, c.keys...), Present: Present{NoQuarantine: c.free}}, false)
+		p, err := Run(t.Context(), Question{DB: writeDB(t, namespace, c.keys...), Present: quarantine.Present{NoQuarantine: c.free}}, false)
 		if err != nil || p.Prefix != c.prefix || p.Obstacle.IsZero() == c.hasObstacle {
 			t.Errorf("got the prefix %q, the obstacle %q and %v; want %+v", p.Prefix, p.Obstacle, err, c)
 		}
@@ -69,11 +70,11 @@ func TestSurveyFindsTheEtcdPrefix(t *testing.T) {
 
 func TestDroppedEditsMakeTheQuarantineIncomplete(t *testing.T) {
 	volume := edit.Ref{Resource: "persistentvolumes", Name: "data"}
-	p := Proposal{Holds: true, Edits: []edit.Edit{
+	p := quarantine.Proposal{Holds: true, Edits: []edit.Edit{
 		{Op: edit.Change, Object: volume},
 		{Op: edit.Change, Object: edit.Ref{Resource: "persistentvolumes", Name: "other"}},
 	}}
-	if err := p.dropFailingEdits(t.Context(), writeDB(t, "damaged", volume.Key())); err != nil {
+	if err := dropFailingEdits(t.Context(), &p, writeDB(t, "damaged", volume.Key())); err != nil {
 		t.Fatal(err)
 	}
 	// Holds stays set: the remaining edits still have to be lifted.

@@ -1,9 +1,12 @@
-package agentsetup
+// Package agentdeploy defines the Kubernetes objects of the agent that `salvor protect` deploys in a
+// managed cluster, and inspects them through its API. It writes nothing.
+package agentdeploy
 
 import (
 	"encoding/json"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 )
 
@@ -117,7 +120,7 @@ func (d Deployment) podSpec() fields {
 			"resources":       fields{"requests": fields{"cpu": "50m", "memory": "256Mi"}, "limits": fields{"memory": "1Gi"}},
 			"volumeMounts":    []fields{{"name": "config", "mountPath": cluster.AgentDir}, {"name": volume, "mountPath": mountPath}}}
 	}
-	agent := container("agent", "state", cluster.DefaultStateDir, "agent", "--config", ConfigFile)
+	agent := container("agent", "state", cluster.DefaultStateDir, "agent", "--config", agentsetup.ConfigFile)
 	agent["env"] = []fields{
 		{"name": "TMPDIR", "value": cluster.DefaultStateDir},
 		{"name": "SSL_CERT_FILE", "value": cluster.AgentDir + "/" + RootsFile},

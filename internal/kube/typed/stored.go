@@ -1,13 +1,24 @@
-package kube
+package typed
 
 import (
+	"reflect"
+
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/salvor-project/salvor/internal/kube"
 )
+
+// SameNodeSpec reports whether two stored Nodes have the same UID and spec. A Node has no generation
+// that would show this, and its kubelet rewrites the status every few minutes.
+func SameNodeSpec(a, b []byte) bool {
+	var x, y corev1.Node
+	return kube.Unmarshal(a, &x) == nil && kube.Unmarshal(b, &y) == nil && x.UID == y.UID && reflect.DeepEqual(x.Spec, y.Spec)
+}
 
 // ConfigMap returns the data of a stored ConfigMap.
 func ConfigMap(value []byte) (map[string]string, error) {
 	var c corev1.ConfigMap
-	if err := decodeTyped(value, &c); err != nil {
+	if err := kube.Unmarshal(value, &c); err != nil {
 		return nil, err
 	}
 	return c.Data, nil
@@ -16,24 +27,13 @@ func ConfigMap(value []byte) (map[string]string, error) {
 // ServiceAccountToken is the type of Secrets that hold a service account token.
 const ServiceAccountToken = string(corev1.SecretTypeServiceAccountToken)
 
-// NodeInfo describes the host of a stored Node.
-type NodeInfo struct {
-	Name      string   `json:"name"`
-	Addresses []string `json:"addresses,omitempty"` // internal IPs
-	Kubelet   string   `json:"kubelet,omitempty"`   // the kubelet version
-	Runtime   string   `json:"runtime,omitempty"`
-	OS        string   `json:"os,omitempty"`
-	Kernel    string   `json:"kernel,omitempty"`
-	Control   bool     `json:"controlPlane,omitempty"` // the node has a control plane role label
-}
-
 // StoredNode reads a stored Node.
-func StoredNode(value []byte) (NodeInfo, error) {
+func StoredNode(value []byte) (kube.NodeInfo, error) {
 	var n corev1.Node
-	if err := decodeTyped(value, &n); err != nil {
-		return NodeInfo{}, err
+	if err := kube.Unmarshal(value, &n); err != nil {
+		return kube.NodeInfo{}, err
 	}
-	i := NodeInfo{Name: n.Name, Kubelet: n.Status.NodeInfo.KubeletVersion, Runtime: n.Status.NodeInfo.ContainerRuntimeVersion,
+	i := kube.NodeInfo{Name: n.Name, Kubelet: n.Status.NodeInfo.KubeletVersion, Runtime: n.Status.NodeInfo.ContainerRuntimeVersion,
 		OS: n.Status.NodeInfo.OSImage, Kernel: n.Status.NodeInfo.KernelVersion}
 	for _, a := range n.Status.Addresses {
 		if a.Type == corev1.NodeInternalIP {

@@ -1,8 +1,10 @@
-package kube
+package typed
 
 import (
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
+
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // Volume holds the fields that decide whether a PersistentVolume would be deleted.
@@ -16,7 +18,7 @@ type Volume struct {
 // ReadVolume reads a stored PersistentVolume.
 func ReadVolume(value []byte) (Volume, error) {
 	var p corev1.PersistentVolume
-	if err := decodeTyped(value, &p); err != nil {
+	if err := kube.Unmarshal(value, &p); err != nil {
 		return Volume{}, err
 	}
 	v := Volume{DeleteOnRelease: p.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimDelete,
@@ -33,7 +35,7 @@ type Attachment struct{ Node, Volume string }
 // ReadAttachment reads a stored VolumeAttachment.
 func ReadAttachment(value []byte) (Attachment, error) {
 	var v storagev1.VolumeAttachment
-	if err := decodeTyped(value, &v); err != nil {
+	if err := kube.Unmarshal(value, &v); err != nil {
 		return Attachment{}, err
 	}
 	a := Attachment{Node: v.Spec.NodeName}

@@ -1,22 +1,22 @@
-// Package kube implements the way that kube-apiserver stores objects in etcd: the keys under
-// /registry, and the encoding and encryption of their values. It does no I/O; package kube/client
-// talks to an API server.
-package kube
+package typed
 
 import (
 	"bytes"
 	"encoding/json"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/runtime/serializer/protobuf"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // Codec encodes objects of the built-in groups core, apps, coordination, discovery and rbac. It is
@@ -93,4 +93,50 @@ func (c *Codec) kind(obj runtime.Object) (schema.GroupVersionKind, error) {
 		return schema.GroupVersionKind{}, i18n.Errorf("find the kind of %T: %w", obj, err)
 	}
 	return kinds[0], nil
+}
+
+// builtinKeyPrefix returns the key prefix of a built-in kind, relative to /registry, and whether it is
+// namespaced. For some kinds kube-apiserver still uses an old name (k8s.io/kubernetes
+// pkg/kubeapiserver/default_storage_factory_builder.go: SpecialDefaultResourcePrefixes).
+func builtinKeyPrefix(gk schema.GroupKind) (path string, namespaced, ok bool) {
+	switch gk {
+	case schema.GroupKind{Kind: "Node"}:
+		return "minions", false, true
+	case schema.GroupKind{Kind: "Service"}:
+		return "services/specs", true, true
+	case schema.GroupKind{Kind: "Endpoints"}:
+		return "services/endpoints", true, true
+	case schema.GroupKind{Kind: "ReplicationController"}:
+		return "controllers", true, true
+	case schema.GroupKind{Kind: "Namespace"}, schema.GroupKind{Kind: "PersistentVolume"},
+		schema.GroupKind{Group: "rbac.authorization.k8s.io", Kind: "ClusterRole"},
+		schema.GroupKind{Group: "rbac.authorization.k8s.io", Kind: "ClusterRoleBinding"}:
+		return strings.ToLower(gk.Kind) + "s", false, true
+	}
+	switch gk.Group {
+	case "", "apps", "coordination.k8s.io", "discovery.k8s.io", "rbac.authorization.k8s.io":
+		return strings.ToLower(gk.Kind) + "s", true, true
+	}
+	return "", false, false
+}
+
+// Key returns the key under which kube-apiserver stores an object of a built-in kind.
+func (c *Codec) Key(obj runtime.Object) (string, error) {
+	gvk, err := c.kind(obj)
+	if err != nil {
+		return "", err
+	}
+	m, err := meta.Accessor(obj)
+	if err != nil {
+		return "", i18n.Errorf("build the key of a %s: %w", gvk.Kind, err)
+	}
+	path, namespaced, ok := builtinKeyPrefix(gvk.GroupKind())
+	if !ok {
+		return "", i18n.Errorf("build the key of a %s: unknown kind", gvk.Kind)
+	}
+	if namespaced != (m.GetNamespace() != "") || m.GetName() == "" {
+		return "", i18n.Errorf("build the key of %s %q in namespace %q: invalid name or namespace for this kind",
+			gvk.Kind, m.GetName(), m.GetNamespace())
+	}
+	return kube.ObjectKey{Resource: path, Namespace: m.GetNamespace(), Name: m.GetName()}.String(), nil
 }

@@ -1,4 +1,4 @@
-package inventory
+package ingest
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
 const encrypted = "k8s:enc:aescbc:v1:key1:x"
@@ -23,10 +24,10 @@ func ownedBy(apiVersion, kind, name, uid string) string {
 }
 
 // inventoryOf returns the inventory of values, whose keys are relative to /registry/.
-func inventoryOf(values map[string]string) *Inventory {
-	in := New()
+func inventoryOf(values map[string]string) *inventory.Inventory {
+	in := inventory.New()
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		in.Add(kube.Root+key, []byte(values[key]))
+		Add(in, kube.Root+key, []byte(values[key]))
 	}
 	return in
 }
@@ -128,9 +129,9 @@ func TestOnlyActiveWorkloadsAreListed(t *testing.T) {
 
 func TestKubeletConfigPrefersTheUnversionedName(t *testing.T) {
 	for want, names := range map[string][]string{"kubelet-config": {"kubelet-config", "kubelet-config-1.23"}, "kubelet-config-1.23": {"kubelet-config-1.22", "kubelet-config-1.23"}} {
-		in := New()
+		in := inventory.New()
 		for _, name := range names {
-			in.Add("/registry/configmaps/kube-system/"+name, []byte(`{"apiVersion":"v1","kind":"ConfigMap","data":{"kubelet":"`+name+`"}}`))
+			Add(in, "/registry/configmaps/kube-system/"+name, []byte(`{"apiVersion":"v1","kind":"ConfigMap","data":{"kubelet":"`+name+`"}}`))
 		}
 		if in.KubeletConfig != want {
 			t.Errorf("%v: got %q, want %q", names, in.KubeletConfig, want)

@@ -1,10 +1,12 @@
-package kube
+package typed
 
 import (
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // Lease is the holder and the last renewal time of a Kubernetes Lease.
@@ -19,7 +21,7 @@ type Lease struct {
 // ReadLease reads a stored Lease.
 func ReadLease(value []byte) (Lease, error) {
 	var l coordinationv1.Lease
-	if err := decodeTyped(value, &l); err != nil {
+	if err := kube.Unmarshal(value, &l); err != nil {
 		return Lease{}, err
 	}
 	return LeaseOf(&l), nil

@@ -1,4 +1,5 @@
-package quarantine
+// Package survey reads a db or snapshot file, and proposes the quarantine for its data. It changes nothing.
+package survey
 
 import (
 	"context"
@@ -7,13 +8,15 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
-	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+	"github.com/salvor-project/salvor/internal/kube/inventory/ingest"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
 // Question is a request to plan the quarantine for a db or snapshot file.
@@ -21,19 +24,19 @@ type Question struct {
 	DB string `json:"db"`
 	// Member names the member that has DB open. Salvage has the files that the restore builds its data from,
 	// with Scattered page by page. If DB cannot be read, the host surveys a temporary snapshot of either.
-	Member    string          `json:"member,omitempty"`
-	Salvage   *datadir.Source `json:"salvage,omitempty"`
-	Scattered bool            `json:"scattered,omitempty"`
-	Present
+	Member    string               `json:"member,omitempty"`
+	Salvage   *cluster.MemberFiles `json:"salvage,omitempty"`
+	Scattered bool                 `json:"scattered,omitempty"`
+	quarantine.Present
 }
 
-// Survey reads a db on this host that no etcd is using, and proposes its quarantine. If probeKubelets is
+// Run reads a db on this host that no etcd is using, and proposes its quarantine. If probeKubelets is
 // true, it probes the kubelets of the nodes that were not queried. That requires a host that can
 // reach them, such as one with an API server.
-func Survey(ctx context.Context, q Question, probeKubelets bool) (Proposal, error) {
+func Run(ctx context.Context, q Question, probeKubelets bool) (quarantine.Proposal, error) {
 	in, err := inventoryOf(ctx, q.DB)
 	if err != nil {
-		return Proposal{}, err
+		return quarantine.Proposal{}, err
 	}
 	// Each API server with an --etcd-prefix of its own has a kube-system namespace.
 	var prefix kube.Prefix
@@ -41,20 +44,21 @@ func Survey(ctx context.Context, q Question, probeKubelets bool) (Proposal, erro
 	if len(prefixes) == 1 && prefixes[0]+"/" != kube.Root {
 		prefix = kube.Prefix(prefixes[0] + "/")
 		if in, err = readInventory(ctx, q.DB, prefix); err != nil {
-			return Proposal{}, err
+			return quarantine.Proposal{}, err
 		}
 	}
 	if len(in.All)+len(in.Unread)+len(prefixes) == 0 {
-		return Proposal{}, nil
+		return quarantine.Proposal{}, nil
 	}
 	if probeKubelets {
-		q.Silent = unreachableNodes(ctx, in, q.Present)
+		q.Silent = quarantine.UnreachableNodes(ctx, in, q.Present)
 	}
-	p := Propose(in, q.Present)
+	p := quarantine.Propose(in, q.Present)
 	if p.Prefix = prefix; len(prefixes) > 1 && !q.NoQuarantine {
 		p.Incomplete, p.Obstacle = true, i18n.Textf("this etcd has the data of several API servers, under the prefixes %s", strings.Join(prefixes, ", "))
 	}
-	return p, p.dropFailingEdits(ctx, q.DB)
+	err = dropFailingEdits(ctx, &p, q.DB)
+	return p, err
 }
 
 // inventoryOf returns the kept inventory of a file, or reads it. It releases the kept one, which no later step needs.
@@ -71,31 +75,15 @@ func readInventory(ctx context.Context, db string, prefix kube.Prefix) (*invento
 	in := inventory.New()
 	return in, datadir.Each(ctx, db, 0, func(kv *mvccpb.KeyValue) error {
 		if key := string(kv.Key); strings.HasPrefix(key, string(prefix)) {
-			in.Add(prefix.Standard(key), kv.Value)
+			ingest.Add(in, prefix.Standard(key), kv.Value)
 		}
 		return nil
 	})
 }
 
-func unreachableNodes(ctx context.Context, in *inventory.Inventory, present Present) (names []string) {
-	unasked := map[string]string{}
-	for _, n := range in.Nodes {
-		if _, asked := present.Running[n.Name]; !asked && !slices.Contains(present.Embedded, n.Name) {
-			unasked[n.Name] = n.Kubelet
-		}
-	}
-	accepts := nodehealth.Probe(ctx, unasked)
-	for name := range unasked {
-		if !accepts[name] {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
 // dropFailingEdits drops the edits that cannot be applied and adds a warning for each, so that they do not
 // fail the restore.
-func (p *Proposal) dropFailingEdits(ctx context.Context, db string) error {
+func dropFailingEdits(ctx context.Context, p *quarantine.Proposal, db string) error {
 	if len(p.Edits) == 0 {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package kube
+package typed
 
 import (
 	"slices"
@@ -8,6 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // Hook is an admission webhook that fails closed: requests are rejected while it is unreachable.
@@ -67,7 +69,7 @@ func ReadHooks(value []byte, mutating bool) ([]Hook, error) {
 	}
 	if mutating {
 		var m admissionv1.MutatingWebhookConfiguration
-		if err := decodeTyped(value, &m); err != nil {
+		if err := kube.Unmarshal(value, &m); err != nil {
 			return nil, err
 		}
 		for _, w := range m.Webhooks {
@@ -77,7 +79,7 @@ func ReadHooks(value []byte, mutating bool) ([]Hook, error) {
 		return out, nil
 	}
 	var v admissionv1.ValidatingWebhookConfiguration
-	if err := decodeTyped(value, &v); err != nil {
+	if err := kube.Unmarshal(value, &v); err != nil {
 		return nil, err
 	}
 	for _, w := range v.Webhooks {
@@ -148,7 +150,7 @@ type Policy struct{ Group, Kind string }
 // is Fail.
 func ReadPolicy(value []byte) (p Policy, failsClosed bool, err error) {
 	var v admissionv1.ValidatingAdmissionPolicy
-	if err := decodeTyped(value, &v); err != nil {
+	if err := kube.Unmarshal(value, &v); err != nil {
 		return p, false, err
 	}
 	if k := v.Spec.ParamKind; k != nil {
@@ -161,7 +163,7 @@ func ReadPolicy(value []byte) (p Policy, failsClosed bool, err error) {
 // whether its validation actions include Deny.
 func PolicyBinding(value []byte) (policy string, denies bool, err error) {
 	var b admissionv1.ValidatingAdmissionPolicyBinding
-	if err := decodeTyped(value, &b); err != nil {
+	if err := kube.Unmarshal(value, &b); err != nil {
 		return "", false, err
 	}
 	return b.Spec.PolicyName, slices.Contains(b.Spec.ValidationActions, admissionv1.Deny), nil

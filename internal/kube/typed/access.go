@@ -1,15 +1,17 @@
-package kube
+package typed
 
 import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // LegacyToken returns the token in a stored Secret of type kubernetes.io/service-account-token, or
 // "" for other Secrets. The result is a credential and must not be logged or stored.
 func LegacyToken(value []byte) (string, error) {
 	var s corev1.Secret
-	if err := decodeTyped(value, &s); err != nil {
+	if err := kube.Unmarshal(value, &s); err != nil {
 		return "", err
 	}
 	if s.Type != corev1.SecretTypeServiceAccountToken {
@@ -22,7 +24,7 @@ func LegacyToken(value []byte) (string, error) {
 // "Group/NAME" and "User/NAME".
 func Admins(value []byte) ([]string, error) {
 	var b rbacv1.ClusterRoleBinding
-	if err := decodeTyped(value, &b); err != nil {
+	if err := kube.Unmarshal(value, &b); err != nil {
 		return nil, err
 	}
 	if b.RoleRef.Kind != "ClusterRole" || b.RoleRef.Name != "cluster-admin" {
