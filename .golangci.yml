@@ -80,7 +80,7 @@ linters:
           # The same facts must produce the same plan, byte for byte, so that an incident can
           # be replayed from its case directory and a dry run shows the real plan.
           list-mode: lax
-          files: ["**/internal/base/choice/**", "**/internal/base/cluster/**", "**/internal/base/i18n/**", "**/internal/engine/diagnose/**", "**/internal/engine/plan/**", "**/internal/engine/needs/**", "**/internal/base/cmdline/**", "**/internal/base/cron/**", "**/internal/base/redact/**", "**/internal/base/substring/**", "**/internal/host/logscan/**", "**/internal/vault/retention/**", "**/internal/vault/catalog/**", "!$test"]
+          files: ["**/internal/base/choice/**", "**/internal/base/cluster/**", "**/internal/base/i18n/**", "**/internal/engine/diagnose/**", "**/internal/engine/action/**", "**/internal/engine/plan/**", "**/internal/engine/needs/**", "**/internal/base/cmdline/**", "**/internal/base/cron/**", "**/internal/base/redact/**", "**/internal/base/substring/**", "**/internal/host/logscan/**", "**/internal/vault/retention/**", "**/internal/vault/catalog/**", "!$test"]
           deny:
             - {pkg: os, desc: "pure package: no input or output"}
             - {pkg: net, desc: "pure package: no input or output"}
@@ -152,7 +152,7 @@ linters:
         linters: [forbidigo]
         text: os\.Exit
       # The clock is forbidden in the pure packages only.
-      - path-except: ^internal/(base/(cluster|i18n)|engine/(diagnose|needs|plan|casefile|report)|vault/(retention|catalog)|kube/(table|objectdiff))/
+      - path-except: ^internal/(base/(cluster|i18n)|engine/(action|diagnose|needs|plan|casefile|report)|vault/(retention|catalog)|kube/(table|objectdiff))/
         linters: [forbidigo]
         text: time\.
       # This test kills itself on purpose before it reads a value.

@@ -26,7 +26,7 @@ test:             TEST_FLAGS ?= -p $(shell expr $(CPUS) + 2) -parallel 3
 test-integration: TEST_FLAGS ?= -p $(shell expr $(CPUS) + 1) -parallel 4
 # The slowest packages start first.
 SLOW_PKGS             := ./internal/cli ./internal/etcd/datadir ./internal/engine/diagnose ./internal/vault
-SLOW_INTEGRATION_PKGS := ./internal/cli ./test/e2e ./test/failures ./internal/etcd/datadir ./internal/engine/observe ./internal/engine/observe/local ./internal/engine/run/action
+SLOW_INTEGRATION_PKGS := ./internal/cli ./test/e2e ./test/failures ./internal/etcd/datadir ./internal/engine/observe ./internal/engine/observe/local ./internal/engine/run/execute
 PKGS         ?= ./...
 FUZZTIME     ?= 20s
 DEMO_FLAGS   ?=
@@ -108,7 +108,7 @@ test-race: ## Run the tests of the concurrent packages with the race detector (a
 	$(GO_TEST_RACE) -run '$(RACE_VAULT_TESTS)' ./internal/vault
 
 KUBERNETES    ?= 1.23 1.31 1.36 1.37 upgraded
-VERSION_PKGS   = $(addprefix ./internal/,cli kube/dump workflow/browse workflow/export repair/quarantine repair/recreate repair/rotate engine/run/action engine/run/internal/apiwrite)
+VERSION_PKGS   = $(addprefix ./internal/,cli kube/dump workflow/browse workflow/export repair/quarantine repair/quarantine/survey repair/recreate repair/rotate engine/run/execute engine/run/internal/apiwrite)
 VERSION_TESTS ?= Undelete|Export|RoundTrip|Managed|Quarantine|Drill|Browse|BackupIncludesDiscovery|Try|CreateAndUndo|Refused|Adopted|Undo|Unchanged|Rejected|LargeIntegers|Clone|ReplaceAndRotateKeys|KubeadmAgrees
 
 .PHONY: test-versions

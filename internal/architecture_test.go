@@ -43,6 +43,40 @@ func TestLayers(t *testing.T) {
 	}
 }
 
+// TestEngineFollowsPipeline enforces the order in the engine that ARCHITECTURE.md lists: a package
+// imports only from its own stage and from earlier ones.
+func TestEngineFollowsPipeline(t *testing.T) {
+	const engine = "internal/engine/"
+	stages, all := documentedStages(t), productImports(t)
+	stageOf := func(pkg string) int {
+		for dir := strings.TrimPrefix(pkg, engine); dir != "."; dir = path.Dir(dir) {
+			if stage, ok := stages[dir]; ok {
+				return stage
+			}
+		}
+		return -1
+	}
+	for pkg, imports := range all {
+		if !strings.HasPrefix(pkg, engine) {
+			continue
+		}
+		if stageOf(pkg) < 0 {
+			t.Errorf("%s is not in the engine's order in ARCHITECTURE.md", pkg)
+			continue
+		}
+		for _, imported := range imports {
+			if strings.HasPrefix(imported, engine) && stageOf(imported) > stageOf(pkg) {
+				t.Errorf("%s imports %s from a later stage", pkg, imported)
+			}
+		}
+	}
+	for dir := range stages {
+		if _, err := os.Stat("engine/" + dir); err != nil {
+			t.Errorf("ARCHITECTURE.md lists a stage that does not exist: %v", err)
+		}
+	}
+}
+
 // TestPurePackagesImportOnlyPurePackages complements the linter, which keeps I/O libraries out of
 // these packages but cannot see what Salvor's own packages do.
 func TestPurePackagesImportOnlyPurePackages(t *testing.T) {
@@ -77,7 +111,7 @@ func TestHeavyLibrariesStayOut(t *testing.T) {
 		allAPIVersions  = module + "internal/kube/api"
 	)
 	for _, rule := range []struct{ packages, without []string }{
-		{[]string{"./base/...", "./engine/diagnose/...", "./config", "./vault"}, []string{etcdServer, kubernetesTypes}},
+		{[]string{"./base/...", "./engine/diagnose/...", "./engine/action", "./engine/plan", "./config", "./vault"}, []string{etcdServer, kubernetesTypes}},
 		{[]string{"./engine/plan", "./engine/needs", "./engine/casefile", "./engine/report"}, []string{embeddedEtcd}},
 		{[]string{"./kube/edit", "./host/distro", "./vault/bundle"}, []string{etcdServer, allAPIVersions}},
 	} {
@@ -100,17 +134,36 @@ func TestHeavyLibrariesStayOut(t *testing.T) {
 // documentedLayers returns the directories in the layer table of ARCHITECTURE.md, top layer first.
 func documentedLayers(t *testing.T) []string {
 	t.Helper()
-	text, err := os.ReadFile("../ARCHITECTURE.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(text), "\n## Layers\n")
-	section, _, _ = strings.Cut(section, "\n## ")
+	section := architectureSection(t, "Layers")
 	var layers []string
 	for _, m := range regexp.MustCompile("(?m)^\\| `([a-z]+)/` \\|").FindAllStringSubmatch(section, -1) {
 		layers = append(layers, m[1])
 	}
 	return layers
+}
+
+// documentedStages maps each directory in the engine's order in ARCHITECTURE.md to its position.
+func documentedStages(t *testing.T) map[string]int {
+	t.Helper()
+	stages, quoted := map[string]int{}, regexp.MustCompile("`([a-z/]+)`")
+	for i, entry := range regexp.MustCompile(`(?m)^\d+\. [^:\n]+`).FindAllString(architectureSection(t, "Order in the engine"), -1) {
+		for _, m := range quoted.FindAllStringSubmatch(entry, -1) {
+			stages[m[1]] = i
+		}
+	}
+	return stages
+}
+
+// architectureSection returns the text below a heading of ARCHITECTURE.md.
+func architectureSection(t *testing.T, heading string) string {
+	t.Helper()
+	text, err := os.ReadFile("../ARCHITECTURE.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, section, _ := strings.Cut(string(text), "\n## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	return section
 }
 
 // productImports maps each package of the binary under internal to the Salvor packages it imports.

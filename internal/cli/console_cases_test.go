@@ -13,8 +13,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/inuse"
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/report"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/test/wait"
 )

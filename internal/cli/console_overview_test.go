@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/monitor"
 	"github.com/salvor-project/salvor/test/wait"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/wait"

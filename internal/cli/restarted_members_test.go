@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/test/wait"
 )
 

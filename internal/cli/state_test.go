@@ -17,10 +17,10 @@ import (
 
 	democmd "github.com/salvor-project/salvor/internal/cli/command/demo"
 	"github.com/salvor-project/salvor/internal/demo"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/test/wait"
 )
 

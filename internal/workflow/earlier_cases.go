@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/run/execute"
 )
 
 // maxCasesSearched limits how many cases' facts are read, because they are large.
@@ -78,7 +78,7 @@ func (w *Workflow) revisionInCases(cfg cluster.Config, current string) (highest 
 		if caseDir.Read(casefile.PlanFile, &p) != nil || !matches(p.Config) {
 			continue
 		}
-		var built action.Built
+		var built execute.Built
 		entries, _ := casefile.ReadJournal(caseDir.Path(casefile.JournalFile)) // the plan may not have run
 		_ = casefile.Result(entries, p.Expect.BuiltBy, &built)
 		highest = max(highest, p.Expect.MinRevision, built.Revision)

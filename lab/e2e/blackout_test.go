@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/lab/state"
 	"github.com/salvor-project/salvor/test/sample"

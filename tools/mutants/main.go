@@ -42,12 +42,12 @@ type subject struct {
 
 // guarded returns the packages that protect data, which `make mutants` tests by default.
 func guarded() []subject {
-	const diagnose, datadir = "internal/engine/diagnose", "internal/etcd/datadir"
+	const diagnose, execute, datadir = "internal/engine/diagnose", "internal/engine/run/execute", "internal/etcd/datadir"
 	return []subject{
 		{dir: diagnose}, {dir: diagnose + "/rules", alsoTestedBy: diagnose}, {dir: diagnose + "/selection", alsoTestedBy: diagnose},
 		{dir: diagnose + "/internal/history", alsoTestedBy: diagnose}, {dir: diagnose + "/internal/view", alsoTestedBy: diagnose},
 		{dir: "internal/base/choice"}, {dir: "internal/engine/plan"}, {dir: "internal/engine/verify"}, {dir: "internal/engine/run"},
-		{dir: "internal/engine/run/action", long: true}, {dir: "internal/engine/run/internal/operate"},
+		{dir: "internal/engine/action", long: true, alsoTestedBy: execute}, {dir: execute, long: true}, {dir: "internal/engine/run/internal/operate"},
 		{dir: "internal/repair/remedy", files: []string{"safety.go"}},
 		{dir: "internal/vault/retention"}, {dir: "internal/vault"},
 		{dir: datadir, files: []string{"salvage.go", "received.go", "seed.go"}},

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/action"
 )
 
 // BatchSize is the number of nodes that are worked on at once. If all kubelets of a large cluster

@@ -6,9 +6,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // rebuilder plans a new data dir for every member, all from one source.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/action"
 )
 
 // bypass returns how a host's kubelet can start without the load balancer, or the zero value if it does not use one.

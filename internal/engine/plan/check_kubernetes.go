@@ -5,7 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/action"
 )
 
 // checkDisabled applies to a plan that replaces all of etcd. Every API server on the plan's hosts

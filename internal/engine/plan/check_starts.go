@@ -5,7 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/action"
 )
 
 // CheckStarts refuses a plan with a step that can start a member whose settings would harm the data.

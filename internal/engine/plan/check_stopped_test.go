@@ -3,9 +3,9 @@ package plan_test
 import (
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 func TestCheckRequiresTheStopOfTheFilesOwner(t *testing.T) {

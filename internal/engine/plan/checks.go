@@ -2,7 +2,7 @@ package plan
 
 import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/action"
 )
 
 // Check is the name of one verification of a plan's result. The names are stable.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // wasFetched reports whether path is a file that was fetched for the case, and not an existing one.

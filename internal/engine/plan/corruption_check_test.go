@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 func failedCheckLog(at time.Time) []cluster.LogFacts {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/action"
 )
 
 // embeds reports whether a host's components and kubelet start and stop with its member.

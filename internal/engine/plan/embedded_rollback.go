@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/action"
 )
 
 // restoreServerFiles undoes the PrepareServer steps, and returns needs plus the new steps. It comes

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // stepJSON is the JSON form of a Step, with the action's kind next to its parameters.

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // hashed returns a serving cluster with these hashes at one revision. 0 means that a hash is unknown.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // outdatedFiles returns the files on a host that lack its new address or name.

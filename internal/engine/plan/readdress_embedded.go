@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/action"
 )
 
 // serverMoved reports whether the address of an embedded member has changed. Its settings need not name it.

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // movedServers gives servers new addresses. The settings of all hosts name one of them.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/action"
 )
 
 // undoInCluster restores the old addresses in the member list and the ConfigMaps, while the cluster is

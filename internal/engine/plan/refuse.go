@@ -6,9 +6,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // checkMembersQueried refuses to act if a member may be serving but Salvor could not query it, for

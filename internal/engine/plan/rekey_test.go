@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 	"github.com/salvor-project/salvor/internal/repair/rotate"
 	"github.com/salvor-project/salvor/internal/vault/bundle"

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // testPods ends a repair with the canary on all nodes, if it has touched anything that pods depend on.

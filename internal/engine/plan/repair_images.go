@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 func (r *repairer) copyImages(to cluster.Host, images []diagnose.ImageCopy) {

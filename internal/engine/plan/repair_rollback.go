@@ -3,7 +3,7 @@ package plan
 import (
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/action"
 )
 
 // undoNodeByNode orders the steps that undo the repair p: one node at a time, the last repaired first.

@@ -2,8 +2,8 @@ package plan
 
 import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // maxPlausibleRevision is beyond what a cluster can reach. A higher one comes from a damaged or forged

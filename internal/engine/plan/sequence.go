@@ -1,6 +1,6 @@
 package plan
 
-import "github.com/salvor-project/salvor/internal/engine/run/action"
+import "github.com/salvor-project/salvor/internal/engine/action"
 
 // sequence collects the steps of a task.
 type sequence struct {

@@ -3,10 +3,10 @@ package plan_test
 import (
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // A cluster is rebuilt for the etcd version that will run it, not for the newest one.

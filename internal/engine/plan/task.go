@@ -7,8 +7,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // Task identifies a plan that does not recover etcd. A task has no diagnosis and loses none of etcd's

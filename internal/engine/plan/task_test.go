@@ -8,12 +8,11 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
@@ -95,7 +94,7 @@ func TestUndeleteRollbackWarnsOfOperators(t *testing.T) {
 		if said := fullRollback(t, p).Warnings; len(said) > 0 != c.named || c.named && !strings.Contains(said[0].String(), "Database.example.com") {
 			t.Errorf("%+v: got warnings %v, want the kind named: %t", c.object, said, c.named)
 		}
-		list, _ := recreate.NewList([]worklist.Item{c.object}, func([]byte) error { return nil })
+		list, _ := worklist.NewList([]worklist.Item{c.object}, func([]byte) error { return nil })
 		if p, err = plan.Undelete(cfg, "hm1", plan.ObjectRestore{List: list}, "c"); err != nil || len(fullRollback(t, p).Warnings) > 0 != c.named {
 			t.Errorf("%+v in a list: got %v, want a warning: %t", c.object, err, c.named)
 		}

@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // For every rule of Check, there is a plan that violates only that rule.

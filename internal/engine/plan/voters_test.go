@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // builderOf returns a builder that has diagnosed a world and counted its voters.

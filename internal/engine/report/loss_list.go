@@ -4,10 +4,10 @@ import (
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // lossDiffCommand returns the command that lists everything written after the source of a rebuild,

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // milestone is one event on the timeline of a case.

@@ -3,8 +3,8 @@ package report
 import (
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // An abbreviated path keeps the part that distinguishes it from the plan's other paths.

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // Phase is a group of a plan's steps with one purpose. Phases exist only for display.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // FollowUps returns the rollbacks and cleanups that are stored next to a case directory. It omits

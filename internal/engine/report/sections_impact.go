@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // isIncident reports whether the case is about a diagnosis of the cluster. Tasks, rollbacks and

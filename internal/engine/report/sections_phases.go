@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/action"
 )
 
 // maxObjects is how many recreated objects are listed. The plan has all of them.

@@ -3,8 +3,8 @@ package report
 import (
 	"fmt"
 
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // summarySection says in one paragraph what happened, followed by the key figures.

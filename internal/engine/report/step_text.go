@@ -7,8 +7,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/engine/action"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // StepText describes an action. It can be more exact than the action's own text, whose ID and arguments
@@ -18,7 +18,7 @@ func StepText(a action.Action) i18n.Text {
 	case action.EditFiles:
 		return editText(a)
 	case action.MakeObjects:
-		if n := recreate.CountOverwritten(a.Objects); n > 0 {
+		if n := worklist.CountOverwritten(a.Objects); n > 0 {
 			return overwriteText(len(a.Objects), n, a.Aside)
 		}
 	case action.MakeListedObjects:

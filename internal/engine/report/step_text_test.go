@@ -7,9 +7,8 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
@@ -22,7 +21,7 @@ func editOf(kind string, files ...string) (a action.EditFiles) {
 
 func TestPhaseTitlesSayWhatHappens(t *testing.T) {
 	objects := worklist.Work{Aside: "/aside", Objects: []worklist.Item{{Change: worklist.Replaced}, {Change: worklist.Merged}, {Change: worklist.Created}}}
-	list, err := recreate.NewList(objects.Objects[:2], func([]byte) error { return nil })
+	list, err := worklist.NewList(objects.Objects[:2], func([]byte) error { return nil })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,9 +3,9 @@ package report
 import (
 	"time"
 
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // Times holds the durations of a case and the objectives that they are compared with. An unknown

@@ -6,8 +6,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/engine/verify/apiprobe"
+	"github.com/salvor-project/salvor/internal/engine/action"
+	"github.com/salvor-project/salvor/internal/engine/observe/apiprobe"
+	"github.com/salvor-project/salvor/internal/engine/run/execute"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
@@ -60,5 +61,5 @@ func serveService(ctx context.Context, p serviceParams, _ func(transport.Progres
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	p.Before = toLocalClock(p.Before, p.Asked)
-	return action.CheckService(ctx, action.Env{Config: p.Config.ForHost(p.Host), Host: p.Host}, p.ServiceWanted)
+	return execute.CheckService(ctx, execute.Env{Config: p.Config.ForHost(p.Host), Host: p.Host}, p.ServiceWanted)
 }

@@ -8,8 +8,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/observe/local"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/run/execute"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/distro"
@@ -88,16 +89,16 @@ func method[P any](f func(context.Context, P, func(transport.Progress)) (any, er
 }
 
 // Env decodes the action, and returns it with the environment that it runs in.
-func (p ActionParams) Env() (action.Env, action.Action, error) {
+func (p ActionParams) Env() (execute.Env, action.Action, error) {
 	a, err := action.Decode(p.Kind, p.Do)
 	if err != nil {
-		return action.Env{}, nil, &transport.Failure{Code: transport.CodeBadRequest, Err: err}
+		return execute.Env{}, nil, &transport.Failure{Code: transport.CodeBadRequest, Err: err}
 	}
 	h, err := p.host()
 	if err != nil {
-		return action.Env{}, nil, err
+		return execute.Env{}, nil, err
 	}
-	return action.Env{Config: p.Config.ForHost(p.Host), Host: p.Host, CaseDir: filepath.Join(h.StatePath(), "cases", p.Case)}, a, nil
+	return execute.Env{Config: p.Config.ForHost(p.Host), Host: p.Host, CaseDir: filepath.Join(h.StatePath(), "cases", p.Case)}, a, nil
 }
 
 func serveDone(ctx context.Context, p ActionParams, _ func(transport.Progress)) (any, error) {
@@ -106,7 +107,7 @@ func serveDone(ctx context.Context, p ActionParams, _ func(transport.Progress)) 
 	if err != nil {
 		return nil, err
 	}
-	state, result, err := action.Done(ctx, env, a)
+	state, result, err := execute.Done(ctx, env, a)
 	if err != nil {
 		return nil, err
 	}

@@ -7,9 +7,10 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/run/execute"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
 )
 
@@ -39,8 +40,8 @@ func TestIntegrationAdviceWhenAStartedMemberExits(t *testing.T) {
 			}
 			tc.change(x)
 			stop := func() {
-				env := action.Env{Config: x.cfg, Host: "a", CaseDir: x.at("a", "case")}
-				if _, err := action.Do(context.WithoutCancel(t.Context()), permit.Grant(), env, action.StopMember{Member: "m1"}, nil); err != nil {
+				env := execute.Env{Config: x.cfg, Host: "a", CaseDir: x.at("a", "case")}
+				if _, err := execute.Do(context.WithoutCancel(t.Context()), permit.Grant(), env, action.StopMember{Member: "m1"}, nil); err != nil {
 					t.Error(err)
 				}
 			}

@@ -3,8 +3,8 @@ package run
 import (
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 func TestAResumeFencesAgain(t *testing.T) {

@@ -15,10 +15,11 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/run/execute"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/test/etcds"
@@ -384,8 +385,8 @@ func TestIntegrationAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
 	}
 	stop := func() {
 		t.Helper()
-		env := action.Env{Config: x.cfg, Host: "a", CaseDir: x.at("a", "case")}
-		if _, err := action.Do(context.WithoutCancel(t.Context()), permit.Grant(), env, action.StopMember{Member: "m1"}, nil); err != nil {
+		env := execute.Env{Config: x.cfg, Host: "a", CaseDir: x.at("a", "case")}
+		if _, err := execute.Do(context.WithoutCancel(t.Context()), permit.Grant(), env, action.StopMember{Member: "m1"}, nil); err != nil {
 			t.Error(err)
 		}
 	}

@@ -5,8 +5,9 @@ import (
 	"encoding/json"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/run/execute"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
@@ -31,7 +32,7 @@ func do(ctx context.Context, raw json.RawMessage, progress func(transport.Progre
 	if err != nil {
 		return nil, err
 	}
-	return action.Do(ctx, permit.Grant(), env, a, progress)
+	return execute.Do(ctx, permit.Grant(), env, a, progress)
 }
 
 // performOn makes a host perform an action. Its step must already be journaled.

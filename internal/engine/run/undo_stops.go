@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // undoStops runs the steps that enable what a failed plan has stopped, if that plan only starts members.

@@ -6,9 +6,10 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/engine/run/execute"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
@@ -47,8 +48,8 @@ func TestIntegrationFailedStartUndoesItsStops(t *testing.T) {
 		if undone := strings.Contains(stopped.advice.String(), "runs again"); undone != c.undone {
 			t.Errorf("%s: got the advice %q, want it to report a restart: %t", name, stopped.advice, c.undone)
 		}
-		env := action.Env{Config: x.cfg, Host: "a", CaseDir: x.at("a", "case")}
-		if _, err := action.Do(t.Context(), permit.Grant(), env, action.StopMember{Member: "m1"}, nil); err != nil {
+		env := execute.Env{Config: x.cfg, Host: "a", CaseDir: x.at("a", "case")}
+		if _, err := execute.Do(t.Context(), permit.Grant(), env, action.StopMember{Member: "m1"}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}

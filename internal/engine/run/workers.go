@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // restartWorkers restarts kubelets in batches. Its result names the workers that it has reached.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/engine/verify/apiprobe"
+	"github.com/salvor-project/salvor/internal/engine/observe/apiprobe"
 )
 
 // apiResult is the result of probing one API server.

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/observe/apiprobe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/engine/verify/apiprobe"
 )
 
 // healthyAPIResults returns the results of two healthy API servers.

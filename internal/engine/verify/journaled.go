@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // seedContent reports the comparison that preceded the first API server. The hash check extends it to the

@@ -3,8 +3,8 @@ package verify
 import (
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 func TestContentIsReportedFromTheJournal(t *testing.T) {

@@ -3,9 +3,9 @@ package verify
 import (
 	"context"
 
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // lastingEffects checks, on each step's host, that the steps with a lasting effect are still in

@@ -7,7 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/verify/apiprobe"
+	"github.com/salvor-project/salvor/internal/engine/observe/apiprobe"
 )
 
 // Pods that were ready must be ready again. Pods that were already broken are listed but pass, and

@@ -3,8 +3,8 @@ package verify
 import (
 	"cmp"
 
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // maxQuotaPercent is how full a db may be after its alarm was disarmed. Above it, the next few writes raise the alarm again.

@@ -16,7 +16,7 @@ import (
 
 // Ref identifies an object.
 //
-// Unlike recreate.Ref it has no version or kind, and stored plans have neither.
+// Unlike worklist.Ref it has no version or kind, and stored plans have neither.
 type Ref struct {
 	// Group is the API group, absent for the core group. Resource is the plural name used in API
 	// paths. The version is always v1.

@@ -1,8 +1,6 @@
 package recreate
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -21,11 +19,5 @@ func Encode(body map[string]any) ([]byte, error) {
 // Fingerprint returns the digest of an object's UserFields. Lifting the pause of a restore does not change it.
 func Fingerprint(r worklist.Ref, body map[string]any) (string, error) {
 	b, err := Encode(UserFields(r, withoutRestorePause(r, body)))
-	return Digest(b), err
-}
-
-// Digest returns the SHA-256 of content in hexadecimal.
-func Digest(content []byte) string {
-	sum := sha256.Sum256(content)
-	return hex.EncodeToString(sum[:])
+	return worklist.Digest(b), err
 }

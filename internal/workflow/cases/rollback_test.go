@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 	"github.com/salvor-project/salvor/internal/workflow/standby"

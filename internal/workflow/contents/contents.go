@@ -42,7 +42,7 @@ func (c File) Add(body map[string]any) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return recreate.Digest(b), c.addLine(b)
+	return worklist.Digest(b), c.addLine(b)
 }
 
 func (c File) addLine(b []byte) error {
@@ -61,7 +61,7 @@ func (c File) Items(all []worklist.Item) ([]worklist.Item, worklist.List, error)
 	if len(all) <= maxNamed {
 		return all, worklist.List{}, nil
 	}
-	list, err := recreate.NewList(all, c.addLine)
+	list, err := worklist.NewList(all, c.addLine)
 	return nil, list, err
 }
 

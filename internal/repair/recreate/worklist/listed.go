@@ -1,6 +1,11 @@
 package worklist
 
-import "slices"
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
 
 // List stands for more Items than a plan can hold. They are stored in pages, like the objects' contents.
 type List struct {
@@ -41,4 +46,33 @@ func CustomKinds(items []Item) (kinds []string) {
 	}
 	slices.Sort(kinds)
 	return slices.Compact(kinds)
+}
+
+// pageItems keeps a page below about 1 MB.
+const pageItems = 2000
+
+// NewList passes each page of items to store, and returns the List that refers to them.
+func NewList(items []Item, store func(page []byte) error) (List, error) {
+	list := List{Count: len(items), Overwritten: CountOverwritten(items), CustomKinds: CustomKinds(items)}
+	for chunk := range slices.Chunk(items, pageItems) {
+		page, err := json.Marshal(chunk)
+		if err != nil {
+			return List{}, i18n.Errorf("encode object: %w", err)
+		}
+		if err := store(page); err != nil {
+			return List{}, err
+		}
+		list.Pages = append(list.Pages, Digest(page))
+	}
+	return list, nil
+}
+
+// CountOverwritten returns the number of items that replace an existing object, or are merged into one.
+func CountOverwritten(items []Item) (n int) {
+	for _, i := range items {
+		if i.Change == Replaced || i.Change == Merged {
+			n++
+		}
+	}
+	return n
 }

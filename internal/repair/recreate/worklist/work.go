@@ -1,6 +1,10 @@
 package worklist
 
-import "slices"
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+)
 
 // Item is an object in a plan, with the change to make and the digest of its content. The content
 // is stored separately, because it may be secret.
@@ -50,4 +54,10 @@ func (c Change) IsEdit() bool { return c == Edited || c == Recreated || c == Rem
 // HasEdits reports whether the work does more than restore whole objects.
 func (w Work) HasEdits() bool {
 	return slices.ContainsFunc(w.Objects, func(i Item) bool { return i.Change.IsEdit() })
+}
+
+// Digest returns the SHA-256 of content in hexadecimal.
+func Digest(content []byte) string {
+	sum := sha256.Sum256(content)
+	return hex.EncodeToString(sum[:])
 }

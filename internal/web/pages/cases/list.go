@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/web/page"

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // contents locates the staged objects by digest, so that only those being written are in memory.
@@ -32,7 +32,7 @@ func indexContents(dir string) (contents, error) {
 			return nil, err
 		}
 		for content := range bytes.SplitSeq(b, []byte("\n")) {
-			out[recreate.Digest(content)] = extent{path, offset, len(content)}
+			out[worklist.Digest(content)] = extent{path, offset, len(content)}
 			offset += len(content) + 1
 		}
 	}
@@ -51,7 +51,7 @@ func (c contents) read(digest string) ([]byte, error) {
 	}
 	defer f.Close()
 	b := make([]byte, at.size)
-	if _, err := f.ReadAt(b, int64(at.offset)); err != nil || recreate.Digest(b) != digest {
+	if _, err := f.ReadAt(b, int64(at.offset)); err != nil || worklist.Digest(b) != digest {
 		return nil, err
 	}
 	return b, nil

@@ -42,8 +42,8 @@ func (c *cluster) add(change worklist.Change, r worklist.Ref, body fields) {
 	b, err := recreate.Encode(body)
 	c.must(err)
 	c.must(os.MkdirAll(c.From, 0o700))
-	c.must(os.WriteFile(filepath.Join(c.From, recreate.Digest(b)), append(b, '\n'), 0o600))
-	c.Objects = append(c.Objects, worklist.Item{Ref: r, Change: change, SHA256: recreate.Digest(b)})
+	c.must(os.WriteFile(filepath.Join(c.From, worklist.Digest(b)), append(b, '\n'), 0o600))
+	c.Objects = append(c.Objects, worklist.Item{Ref: r, Change: change, SHA256: worklist.Digest(b)})
 }
 
 func (c *cluster) must(err error) {

@@ -26,7 +26,7 @@ func composite(name string) worklist.Ref {
 // newRestore returns an empty restore into the same API server.
 func (c *cluster) newRestore(t *testing.T) *cluster {
 	dir := t.TempDir()
-	return &cluster{t, c.Client, worklist.Work{From: dir + "/from", Aside: dir + "/aside", Manager: "salvor-" + recreate.Digest([]byte(dir))[:8]}}
+	return &cluster{t, c.Client, worklist.Work{From: dir + "/from", Aside: dir + "/aside", Manager: "salvor-" + worklist.Digest([]byte(dir))[:8]}}
 }
 
 func (c *cluster) create() {

@@ -1,0 +1,34 @@
+package action
+
+import (
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
+)
+
+// KindAwaitWorkloads is the Kind of AwaitWorkloads.
+const KindAwaitWorkloads Kind = "await-workloads"
+
+// AwaitWorkloads waits until all pods of the given workloads are ready.
+type AwaitWorkloads struct {
+	Workloads []worklist.Ref `json:"workloads"`
+	// Timeout is how long to wait.
+	Timeout cluster.Duration `json:"timeout"`
+}
+
+// Kind implements Action.
+func (AwaitWorkloads) Kind() Kind { return KindAwaitWorkloads }
+
+// Risk implements Action.
+func (AwaitWorkloads) Risk() Risk { return RiskNone }
+
+// Traits implements Action.
+func (AwaitWorkloads) Traits() Traits { return Traits{Persists: true} }
+
+// Text implements Action.
+func (a AwaitWorkloads) Text() i18n.Text {
+	return i18n.New("action.await-workloads",
+		"Wait up to %[2]s until the workloads (%[1]d) are ready", len(a.Workloads), time.Duration(a.Timeout).String())
+}
