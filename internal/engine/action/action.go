@@ -8,8 +8,7 @@ import (
 )
 
 // Action is the operation that one step performs. Its fields are plain data, which a plan stores as
-// JSON. They are part of the plan's ID, so their JSON form must not change. Package run/execute
-// performs the actions that Each lists, and refuses any other.
+// JSON. They are part of the plan's ID, so their JSON form must not change.
 type Action interface {
 	// Kind is the action's stable name, also in JSON.
 	Kind() Kind
@@ -21,7 +20,7 @@ type Action interface {
 	Text() i18n.Text
 }
 
-// Each returns the zero value of every action type.
+// Each returns the zero value of every action type. Package run/execute refuses any other.
 func Each() []Action {
 	return []Action{
 		StopMember{}, StartMember{}, CorrectStartup{}, SetAside{}, PutInPlace{}, Discard{},

@@ -30,7 +30,7 @@ func (a SetPool) Text() i18n.Text {
 
 func (a SetPool) undo() []Action { return []Action{SetPool{From: a.To, To: a.From}} }
 
-// Pool is the current state of the backend, which Done returns for SetPool.
+// Pool is the current state of the backend, which execute.Done returns for SetPool.
 type Pool struct {
 	Servers []string `json:"servers"`
 	// Refused is HAProxy's error if it rejects the current configuration file.
