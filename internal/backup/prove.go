@@ -20,8 +20,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/typed"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/internal/vault/bundle/sample"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/collect"
 )
 
 // ErrProof reports that a backup failed its test restore. The failure is recorded in the vault.
@@ -247,7 +247,7 @@ func (t *testRestore) checkBundle(ctx context.Context, image string) error {
 	if err != nil {
 		return t.fetchFailed(ctx, err)
 	}
-	var reader collect.Reader
+	var reader sample.Reader
 	err = datadir.Each(ctx, image, 0, func(kv *mvccpb.KeyValue) error { reader.Add(kv.Key, kv.Value); return ctx.Err() })
 	if err != nil {
 		if ctx.Err() != nil || isLocalError(err) {

@@ -32,7 +32,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/kube/typed"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
-	"github.com/salvor-project/salvor/internal/vault/collect"
+	"github.com/salvor-project/salvor/internal/vault/bundle/sample"
 )
 
 // plane is a control plane with kubeadm's layout, under a root directory.
@@ -211,7 +211,7 @@ func (p *plane) want(b bundle.Bundle, d bundle.Data, want ...string) {
 
 func TestCollectAndCheck(t *testing.T) {
 	p := newPlane(t)
-	var r collect.Reader
+	var r sample.Reader
 	key, value := stored(t, p.token(p.sa))
 	r.Add([]byte(key+"1"), p.encrypt("aescbc", "k1", key+"1", value))
 	r.Add([]byte(key+"2"), p.encrypt("aesgcm", "k2", key+"2", value))
@@ -225,7 +225,7 @@ func TestCollectAndCheck(t *testing.T) {
 	}
 
 	t.Run("missing or wrong keys", func(t *testing.T) {
-		var r collect.Reader
+		var r sample.Reader
 		r.Add([]byte("/registry/secrets/a/b"), p.encrypt("aescbc", "k0", "", []byte("x")))
 		r.Add([]byte("/registry/secrets/a/c"), p.encrypt("aesgcm", "k2", "/registry/secrets/a/another", value)) // encrypted for another etcd key, so authentication fails
 		r.Add([]byte("/registry/secrets/a/d"), p.encrypt("kms", "vault", "", []byte("x")))

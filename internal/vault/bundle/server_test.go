@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/kube/bootstrap/bootstraptest"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
-	"github.com/salvor-project/salvor/internal/vault/collect"
+	"github.com/salvor-project/salvor/internal/vault/bundle/sample"
 )
 
 // newServer writes the files of a k3s server that has its data in /srv/k3s.
@@ -79,7 +79,7 @@ func TestServerFiles(t *testing.T) {
 func TestOneTokenMustOpenTheBootstrapData(t *testing.T) {
 	stale, rotated := newServer(t, "old"), newServer(t, "new")
 	key, value := bootstraptest.Entry("new", time.Time{}, map[string]string{"ServerCA": "ca"})
-	var r collect.Reader
+	var r sample.Reader
 	r.Add([]byte(key), value)
 	stale.want(bundleOfServers(t, stale, rotated), r.Data())
 	stale.want(bundleOfServers(t, stale), r.Data(), bundle.MissingToken)

@@ -8,25 +8,26 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/kube/bootstrap"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/internal/vault/bundle/sample"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
 // Data reads the identifying data of the control plane from a running member. It scans every
-// Kubernetes key if all is true, and otherwise only dataPrefixes. The result contains secrets.
+// Kubernetes key if all is true, and otherwise only sample.Prefixes. The result contains secrets.
 func Data(ctx context.Context, cfg cluster.Config, member string, all bool) (bundle.Data, error) {
 	c, err := dial(ctx, cfg, member)
 	if err != nil {
 		return bundle.Data{}, err
 	}
 	defer c.Close()
-	prefixes := dataPrefixes()
+	prefixes := sample.Prefixes()
 	if all {
 		prefixes = []string{"/registry/"}
 	}
 	if cfg.Profile().KeysInData {
 		prefixes = append(prefixes, bootstrap.Prefix)
 	}
-	var r Reader
+	var r sample.Reader
 	for _, prefix := range prefixes {
 		if err := c.Each(ctx, prefix, func(k, v []byte) error { r.Add(k, v); return nil }); err != nil {
 			return bundle.Data{}, err

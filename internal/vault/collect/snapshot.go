@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/diskspace"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/internal/vault/bundle/sample"
 )
 
 // SnapshotInfo describes a snapshot after it has been streamed.
@@ -73,7 +74,7 @@ func Salvage(ctx context.Context, cfg cluster.Config, hostName, member, wal stri
 		return info, err
 	}
 	info.Salvage = &report
-	var r Reader
+	var r sample.Reader
 	err = datadir.Each(ctx, image, 0, func(kv *mvccpb.KeyValue) error { r.Add(kv.Key, kv.Value); return nil })
 	if err != nil {
 		return info, err

@@ -1,4 +1,5 @@
-package collect
+// Package sample picks from etcd's keys and values the data that a bundle is checked against. It does no I/O.
+package sample
 
 import (
 	"bytes"
@@ -17,8 +18,8 @@ const (
 	maxSample        = 64 << 10 // the largest value kept as a sample, in bytes
 )
 
-// dataPrefixes returns the key prefixes that a Reader needs from a running etcd.
-func dataPrefixes() []string {
+// Prefixes returns the key prefixes that a Reader needs from a running etcd.
+func Prefixes() []string {
 	return []string{kube.Root + "namespaces/kube-system", kube.Root + "configmaps/kube-system/", kube.Root + "secrets/", kube.Root + "minions/"}
 }
 
