@@ -134,6 +134,12 @@ linters:
       - path: (_test\.go|internal/host/transport/transporttest/.*|internal/host/node/nodetest/.*|internal/host/ssh/sshtest/.*|internal/workflow/objects/objectstest/.*|test/s3server/.*)$
         linters: [errcheck]
         text: Close. is not checked
+      # Users have X25519 and SSH keys, and the age of most distributions cannot open a backup for a post-quantum key.
+      - linters: [staticcheck]
+        text: SA1019.*filippo\.io/age.*post-quantum
+      # Installed agents speak S2.
+      - linters: [staticcheck]
+        text: SA1019.*compress/s2\.
       # Tests wait for a process by receiving its error from a channel, and discard the error.
       - path: _test\.go
         linters: [errcheck]

@@ -30,6 +30,7 @@ func TestCommandsPage(t *testing.T) {
 		fmt.Fprintf(&index, "| [`%s`](#%s) | %s | %s |\n", c.CommandPath(), strings.ReplaceAll(c.CommandPath(), " ", "-"), short, strings.ReplaceAll(c.Short, "|", `\|`))
 		writeCommandSection(&sections, c)
 	}
+	defer help.PlainSwitches(root.PersistentFlags())()
 	want := strings.NewReplacer("{index}\n", index.String(), "{flags}\n", root.PersistentFlags().FlagUsages(), "{exit codes}", exit.Help).
 		Replace(string(introduction)) + sections.String()
 	const path = "../../docs/reference/commands.md"
@@ -45,6 +46,7 @@ func TestCommandsPage(t *testing.T) {
 
 func writeCommandSection(b *strings.Builder, c *cobra.Command) {
 	heading := strings.Repeat("#", len(strings.Fields(c.CommandPath())))
+	defer help.PlainSwitches(c.LocalFlags())()
 	flagUsages := c.LocalFlags().FlagUsages()
 	description := cmp.Or(strings.TrimSuffix(c.Long, "\n\n"+exit.Help), c.Short+".")
 	fmt.Fprintf(b, "\n%s %s\n\n`%s`\n", heading, c.CommandPath(), c.UseLine())

@@ -139,9 +139,9 @@ func (w generator) masterLeases() []storedObject {
 	for i := range 3 {
 		ip := fmt.Sprintf("192.168.0.%d", i+10)
 		value := func(step int) ([]byte, error) {
-			return w.codec.Encode(&corev1.Endpoints{ //nolint:staticcheck // what kube-apiserver stores there to this day
+			return w.codec.Encode(&corev1.Endpoints{
 				ObjectMeta: metav1.ObjectMeta{Generation: int64(step)},
-				Subsets:    []corev1.EndpointSubset{{Addresses: []corev1.EndpointAddress{{IP: ip}}}}, //nolint:staticcheck // as above
+				Subsets:    []corev1.EndpointSubset{{Addresses: []corev1.EndpointAddress{{IP: ip}}}},
 			})
 		}
 		all = append(all, storedObject{key: kube.MasterLeaseKey(ip), value: value, lease: masterLease, churn: 60})

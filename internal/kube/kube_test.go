@@ -46,7 +46,7 @@ func TestKeysAndValuesOfBuiltInKinds(t *testing.T) {
 	}{
 		{&corev1.Pod{ObjectMeta: testMeta("default", "x")}, "/registry/pods/default/x", kube.Metadata{Version: "v1", Kind: "Pod", Namespace: "default"}},
 		{&corev1.Service{ObjectMeta: testMeta("default", "x")}, "/registry/services/specs/default/x", kube.Metadata{Version: "v1", Kind: "Service", Namespace: "default"}},
-		{&corev1.Endpoints{ObjectMeta: testMeta("default", "x")}, "/registry/services/endpoints/default/x", kube.Metadata{Version: "v1", Kind: "Endpoints", Namespace: "default"}}, //nolint:staticcheck // still stored by every cluster
+		{&corev1.Endpoints{ObjectMeta: testMeta("default", "x")}, "/registry/services/endpoints/default/x", kube.Metadata{Version: "v1", Kind: "Endpoints", Namespace: "default"}},
 		{&corev1.Node{ObjectMeta: testMeta("", "x")}, "/registry/minions/x", kube.Metadata{Version: "v1", Kind: "Node"}},
 		{&corev1.Namespace{ObjectMeta: testMeta("", "x")}, "/registry/namespaces/x", kube.Metadata{Version: "v1", Kind: "Namespace"}},
 		{&corev1.Event{ObjectMeta: testMeta("default", "x")}, "/registry/events/default/x", kube.Metadata{Version: "v1", Kind: "Event", Namespace: "default"}},

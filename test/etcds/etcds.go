@@ -25,6 +25,9 @@ const (
 	V3_7    = build.Etcd
 )
 
+// V3_7_3 exits on a WAL of etcd 3.4, unlike later releases. One test needs that, so it is not among All.
+const V3_7_3 = "3.7.3"
+
 // All lists the versions, oldest first.
 func All() []string { return []string{V3_4, V3_5_4, V3_5_21, V3_5, V3_6, V3_7} }
 
@@ -60,7 +63,7 @@ func Prepare(ctx context.Context, b *build.Builder, versions ...string) error {
 	for _, version := range versions {
 		names := []string{"etcd", "etcdutl"}
 		switch version {
-		case V3_4:
+		case V3_4, V3_7_3:
 			names = names[:1]
 		case V3_7:
 			names = append(names, "etcdctl")

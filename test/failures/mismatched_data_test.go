@@ -95,7 +95,7 @@ func TestIntegrationSkippedVersion(t *testing.T) {
 		}
 	}
 	l.kill("m1", "m2", "m3")
-	l.useVersion(etcds.V3_7, "m1", "m2", "m3").start("m1")
+	l.useVersion(etcds.V3_7_3, "m1", "m2", "m3").start("m1")
 	l.awaitExit("m1")
 	if c, _ := l.wantFinding(rules.VersionSkipped).Chosen(); c.Kind != selection.FromSurvivor || !c.Loss.None() {
 		t.Errorf("%s is chosen, which loses %+v", c.ID, c.Loss)

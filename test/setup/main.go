@@ -69,7 +69,7 @@ func setUp(ctx context.Context, integration bool) error {
 			return err
 		}
 	}
-	if err := etcds.Prepare(ctx, b, etcds.All()...); err != nil {
+	if err := etcds.Prepare(ctx, b, append(etcds.All(), etcds.V3_7_3)...); err != nil {
 		return err
 	}
 	for name, version := range map[string]string{"kubernetes-server": apiserver.V1_23.Release(), "moto": moto.Version, "awscli": moto.CLIVersion,

@@ -45,6 +45,7 @@ func installUsage(root *cobra.Command) {
 				defer func() { sub.Hidden = false }()
 			}
 		}
+		defer PlainSwitches(c.LocalFlags(), c.InheritedFlags())()
 		var b strings.Builder
 		out := c.OutOrStderr()
 		c.SetOut(&b)

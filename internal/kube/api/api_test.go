@@ -46,7 +46,7 @@ func TestBuiltinResources(t *testing.T) {
 	}
 	for path, want := range map[string]bool{"example.com/widgets": true, "ranges": false, "masterleases": false, "foo/bar": false} {
 		if _, ok := kube.ResourceAt(path); ok != want {
-			t.Errorf("ByPath(%s): got ok = %v, want %v", path, ok, want)
+			t.Errorf("ResourceAt(%s): got ok = %v, want %v", path, ok, want)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func servicePorts(ports []corev1.ServicePort) string {
 }
 
 // endpointsObject is deprecated for writers, but every cluster still has such objects.
-type endpointsObject = corev1.Endpoints //nolint:staticcheck // they are shown as long as there are any
+type endpointsObject = corev1.Endpoints
 
 func endpoints() Kind {
 	return kind(func(o *endpointsObject, now clock) []any {

@@ -35,7 +35,7 @@ func unfitRules() []rule {
 			code: VersionSkipped, severity: Critical, needs: []Need{NeedDisk, NeedDB, NeedProcess},
 			find: findStartBlocker(view.BinaryTooNew), params: []string{"versions"},
 			title:    "etcd was upgraded past a minor version",
-			finding:  "{subject} cannot start on its data: the upgrade ({versions}) skips a minor version.",
+			finding:  "{subject} must not be started on its data: the upgrade ({versions}) skips a minor version.",
 			repair:   "Put the old etcd back and upgrade one minor version at a time, or let `salvor recover` rebuild the members for the new one.",
 			wrong:    "Emptying the data dir so that etcd starts.",
 			messages: []string{"unmarshal should never fail (proto: cannot parse invalid wire-format data)"},

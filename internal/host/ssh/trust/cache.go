@@ -33,7 +33,7 @@ func Read(files ...string) (*Hosts, error) {
 	if latest.hosts != nil && slices.Equal(files, latest.files) && slices.EqualFunc(contents, latest.contents, bytes.Equal) {
 		return latest.hosts, nil
 	}
-	hosts, err := parse(files)
+	hosts, err := parse(files, contents)
 	latest.files, latest.contents, latest.hosts = slices.Clone(files), contents, hosts
 	return hosts, err
 }

@@ -3,13 +3,11 @@
 package trust
 
 import (
-	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"slices"
-	"strings"
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
@@ -23,40 +21,41 @@ type Hosts struct {
 	caLines map[string]bool // "FILE:LINE" of each @cert-authority line
 }
 
-func parse(files []string) (*Hosts, error) {
-	check, err := knownhosts.New(files...)
-	if err != nil {
-		if lenient, lenientErr := readLeniently(files); lenientErr == nil {
-			check, err = lenient, nil
-		}
-	}
-	if err != nil {
-		return nil, i18n.Errorf("read known host keys: %w", err)
-	}
-	h := &Hosts{check: check, caLines: map[string]bool{}}
-	for _, name := range files {
-		if err := h.recordCALines(name); err != nil {
+// parse skips invalid lines, as ssh does, because old files can contain SSH 1 keys and truncated lines.
+func parse(files []string, contents [][]byte) (_ *Hosts, err error) {
+	h := &Hosts{caLines: map[string]bool{}}
+	var withKeys []string // package knownhosts rejects a file that has only invalid lines
+	for i, name := range files {
+		hasKeys, err := h.scan(name, contents[i])
+		if err != nil {
 			return nil, i18n.Errorf("read known host keys: %w", err)
 		}
+		if hasKeys {
+			withKeys = append(withKeys, name)
+		}
+	}
+	if h.check, err = knownhosts.New(withKeys...); err != nil {
+		return nil, i18n.Errorf("read known host keys: %w", err)
 	}
 	return h, nil
 }
 
-// recordCALines records which lines list a CA. Package knownhosts does not distinguish them from
-// host keys in its errors.
-func (h *Hosts) recordCALines(name string) error {
-	f, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	lines := bufio.NewScanner(f)
-	for n := 1; lines.Scan(); n++ {
-		if strings.HasPrefix(strings.TrimSpace(lines.Text()), "@cert-authority") {
+// scan records which lines list a CA, which the errors of package knownhosts do not say. It fails on an invalid
+// revocation, which that package would skip.
+func (h *Hosts) scan(name string, content []byte) (hasKeys bool, _ error) {
+	n := 0
+	for line := range bytes.Lines(content) {
+		n++
+		marker, _, _, _, _, err := ssh.ParseKnownHosts(line)
+		switch {
+		case err != nil && bytes.HasPrefix(bytes.TrimSpace(line), []byte("@revoked")):
+			return false, i18n.Errorf("%s:%d: %w", name, n, err)
+		case marker == "cert-authority":
 			h.caLines[fmt.Sprintf("%s:%d", name, n)] = true
 		}
+		hasKeys = hasKeys || err == nil
 	}
-	return lines.Err()
+	return hasKeys, nil
 }
 
 func (h *Hosts) isCA(k knownhosts.KnownKey) bool {

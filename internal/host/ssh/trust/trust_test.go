@@ -79,6 +79,7 @@ func TestCheck(t *testing.T) {
 		"changed at this port":     {line("[cp]:2222", other) + line("cp", key), "cp:2222", key, "differs from known_hosts:1"},
 		"a revoked key":            {line("cp", key) + line("@revoked *", key), "cp:22", key, "revoked at known_hosts:2"},
 		"invalid lines":            {"half a\n" + line("cp", key), "cp:22", key, "trusted"},
+		"only invalid lines":       {"half a\n", "cp:22", key, "unknown"},
 		"invalid lines, changed":   {"half a\n" + line("cp", other), "cp:22", key, "differs from known_hosts:2"},
 		"invalid lines, revoked":   {"half a\n" + line("@revoked *", key), "cp:22", key, "revoked at known_hosts:2"},
 		"a certificate":            {authority, "cp:22", cert, "trusted"},
@@ -104,7 +105,7 @@ func TestCheck(t *testing.T) {
 }
 
 func TestReadErrors(t *testing.T) {
-	if _, err := readCertificate(t, "\n@revoked x y z\n"); err == nil || !strings.Contains(err.Error(), "known_hosts:2") {
+	if _, err := readCertificate(t, line("cp", newKey(t))+"@revoked x y z\n"); err == nil || !strings.Contains(err.Error(), "known_hosts:2") {
 		t.Errorf("an invalid revocation: got %v, want an error with its line", err)
 	}
 	if _, err := trust.Read(filepath.Join(t.TempDir(), "missing")); !errors.Is(err, os.ErrNotExist) {
