@@ -123,6 +123,24 @@ func TestChecksFollowFromPlan(t *testing.T) {
 	}
 }
 
+func TestCanaryAloneIsBriefButAwaitsEveryTurn(t *testing.T) {
+	p, err := plan.Canary(kubeadm(stories.Serving()).Facts.Config, "hm1", "c")
+	var walks []action.WalkCanary
+	for _, s := range p.Steps {
+		if a, ok := s.Action.(action.WalkCanary); ok {
+			walks = append(walks, a)
+		}
+	}
+	if err != nil || len(walks) < 2 {
+		t.Fatalf("got %d nodes (%v), want several", len(walks), err)
+	}
+	for _, a := range walks {
+		if last := walks[len(walks)-1].Turn; !a.Brief || a.LastTurn != last {
+			t.Errorf("got %+v, want it to be brief and to wait for turn %d", a, last)
+		}
+	}
+}
+
 func TestUnitIsStoppedBeforeItsFilesAreRestored(t *testing.T) {
 	cfg := stories.Serving().Facts.Config
 	cfg.Members[0].Run.Systemd, cfg.Members[1].Run.Systemd = "etcd", "etcd"

@@ -65,14 +65,19 @@ func (v verifier) untestedDNS() (casefile.Check, bool) {
 		slices.ContainsFunc(nodes, isFiltered) && !chain.AnyWorks(nodes, cluster.LinkDNS) && len(v.canaryResolvedOn()) == 0
 }
 
-// untestedNetwork says so if no pod has used a node's new network. Only the canary could show more.
-func (v verifier) untestedNetwork() (casefile.Check, bool) {
-	for _, n := range chain.Of(v.Facts) {
-		if i := slices.IndexFunc(n.Links, func(l chain.Link) bool { return l.Untried }); i >= 0 {
-			return notApplicable(casefile.UntestedNetwork, i18n.Textf("whether pods can work on %s: %s", n.Host, n.Links[i].Why)), true
-		}
+// untestedNetwork returns a warning if no pod has used the new network of some nodes. Only the canary could show more.
+func (v verifier) untestedNetwork() []casefile.Check {
+	nodes := slices.DeleteFunc(chain.Of(v.Facts), func(n chain.Node) bool { return !chain.AnyUntried([]chain.Node{n}) })
+	if len(nodes) == 0 {
+		return nil
 	}
-	return casefile.Check{}, false
+	return []casefile.Check{notApplicable(casefile.UntestedNetwork,
+		i18n.Textf("whether pods can start on %s, because none has used the new network. `salvor cluster verify --canary` tests it", hostsOf(nodes)))}
+}
+
+// allLinks checks the links, and says which of them are untested.
+func (v verifier) allLinks(ctx context.Context, _ []casefile.Check) []casefile.Check {
+	return append([]casefile.Check{v.links(ctx)}, v.untestedNetwork()...)
 }
 
 // podLinksCheck is the name of the check that podLinks makes.
@@ -93,9 +98,6 @@ func (v verifier) podLinks() casefile.Check {
 		return c
 	}
 	if c, untested := v.untestedDNS(); untested {
-		return c
-	}
-	if c, untested := v.untestedNetwork(); untested {
 		return c
 	}
 	if len(nodes) == 0 {

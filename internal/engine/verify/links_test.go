@@ -35,7 +35,6 @@ func TestLinksOfEveryNodeAreVerified(t *testing.T) {
 		"DNS behind a policy":          {filtered(), casefile.Passed, casefile.NotApplicable, "hm1, hm2, hm3", false},
 		"pods that do not get past it": {lost, casefile.NotKnown, casefile.NotKnown, "hm2: DNS does not work", false},
 		"a pod that gets past it":      {partly, casefile.Passed, casefile.Passed, "hm1, hm2, hm3", false},
-		"an untried network":           {working().EachWorkloads(func(x *cluster.Workloads) { x.UntriedNetwork = "multus" }), casefile.Passed, casefile.NotApplicable, "hm1, hm2, hm3", false},
 		"no kubelet":                   {stories.HealthyControlPlane(), casefile.NotKnown, casefile.NotApplicable, "no API server", false},
 		"pods that are unread":         {unread, casefile.NotKnown, casefile.NotKnown, "pod-network was not seen to work", false},
 	} {
@@ -46,5 +45,16 @@ func TestLinksOfEveryNodeAreVerified(t *testing.T) {
 		if got := v.podLinks(); got.Result != c.pods {
 			t.Errorf("%s: got the pod links %+v, want %s", name, got, c.pods)
 		}
+	}
+}
+
+func TestUntriedNetworkIsAWarning(t *testing.T) {
+	w := stories.HealthyControlPlane().WithPrograms().WithWorkloads()
+	for _, name := range []string{"m1", "m3"} {
+		w.Node(name).Objects.Value.Workloads.Value.UntriedNetwork = "multus"
+	}
+	got := verifier{Subject: Subject{Facts: w.Facts, Plan: plan.Plan{Config: w.Facts.Config}}}.allLinks(t.Context(), nil)
+	if len(got) != 2 || got[0].Result != casefile.Passed || got[1].Name != casefile.UntestedNetwork || !strings.Contains(got[1].Text.String(), "hm1, hm3") {
+		t.Errorf("got %+v, want a pass and a warning about two nodes", got)
 	}
 }

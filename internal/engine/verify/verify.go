@@ -73,7 +73,7 @@ func checkFuncs() map[plan.Check]checkFunc {
 		plan.CheckOldWatch:     single(verifier.oldWatch),
 		plan.CheckDataPlane:    single(verifier.dataPlane),
 		plan.CheckFinished:     single(verifier.finished),
-		plan.CheckLinks:        single(verifier.links),
+		plan.CheckLinks:        verifier.allLinks,
 		plan.CheckHooks:        single(verifier.hooks),
 		plan.CheckApplications: verifier.applications,
 		plan.CheckVersions:     verifier.versions,
