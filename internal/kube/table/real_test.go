@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/salvor-project/salvor/test/apiserver"
 )
 
 // A real API server is the reference. This compares the whole table of every resource in every
@@ -60,7 +62,7 @@ func (s *server) compare(t *testing.T, r served) {
 		}
 	}
 	want, got := s.both(t, r, kind, list)
-	if diff := cmp.Diff(want, got); diff != "" {
+	if diff := cmp.Diff(want, got, apiserver.RewordedDescriptions()); diff != "" {
 		t.Errorf("(-API server +ours):\n%s", diff)
 	}
 }

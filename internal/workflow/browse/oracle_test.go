@@ -76,7 +76,7 @@ func TestIntegrationMatchesAPIServer(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if d := cmp.Diff(normalized(t, want), normalized(t, got)); d != "" {
+				if d := cmp.Diff(normalized(t, want), normalized(t, got), apiserver.RewordedDescriptions()); d != "" {
 					t.Errorf("%s as %s (-API server +browse):\n%s", path, form[:min(len(form), 27)], d[:min(len(d), 3000)])
 				}
 			}
