@@ -89,12 +89,12 @@ func TestIntegrationChangesAreReadThroughTheIndex(t *testing.T) {
 	s := newShippingFixture(newVaultFixture(t))
 	codec, err := typed.NewCodec()
 	check(t, err)
-	revision, err := s.writeRound(codec, 0, 0, 0)
-	check(t, err)
 	s.fill(codec, 20)
 	if e := s.must(exit.OK, "backup", "--prove"); strings.Contains(e.err, "fetching") {
 		t.Errorf("the test restore did not use what was read back:\n%s", e.err)
 	}
+	revision, err := s.writeRound(codec, 0, 0, 0)
+	check(t, err)
 	s.run(0)
 	s.waitIdle()
 	_, err = s.writeRound(codec, 0, 1, revision)

@@ -112,7 +112,7 @@ type layerState struct {
 
 // try asks the canary once, and restarts what has failed for too long. It returns nil if another try is pointless.
 func (w *walker) try(ctx, attempt context.Context) error {
-	result, err := walkCanary{w.WalkCanary}.walk(attempt, w.api, w.node)
+	result, err := w.walk(attempt, w.api, w.node)
 	// Waiting does not help if a restart of the network's pods has not, or if there are none.
 	if result.Broken == kube.LayerNetwork && w.layers[kube.LayerNetwork].restarted {
 		if w.hopeless = w.sandboxFailure(attempt, w.node, w.restartedAt); w.hopeless != nil {
