@@ -48,20 +48,13 @@ func BenchmarkChanges(b *testing.B) {
 	const workloads = 50
 	revisions, rounds := make([]int64, workloads), 0
 	advance := func(more int) { // of ten writes, one is a Deployment's status; of 10,000, one is an edit
-		const compactEvery = 60 // rounds, which are five minutes at 100 writes a second
-		for end := rounds + more; rounds < end; rounds = min(end, rounds+compactEvery) {
-			before := revisions[0]
-			inParallel(b, workloads, func(i int) (err error) {
-				for round := rounds; round < min(end, rounds+compactEvery) && err == nil; round++ {
-					revisions[i], err = s.writeRound(codec, i, round, revisions[i])
-				}
-				return err
-			})
-			if before > 0 {
-				_, err := s.client.Compact(b.Context(), before)
-				check(b, err)
+		inParallel(b, workloads, func(i int) (err error) {
+			for round := rounds; round < rounds+more && err == nil; round++ {
+				revisions[i], err = s.writeRound(codec, i, round, revisions[i])
 			}
-		}
+			return err
+		})
+		rounds += more
 	}
 	advance(1)
 	s.run(0)
