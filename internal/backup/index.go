@@ -14,7 +14,7 @@ import (
 )
 
 // storeAndIndex stores a snapshot, and indexes its keys apart from events and leases. There is no index if the
-// snapshot has only one frame, or if it is damaged: such a one is still worth storing.
+// snapshot is small, or if it is damaged. A damaged one is still worth storing.
 func storeAndIndex(ctx context.Context, b *vault.Backup, snapshot io.Reader) (datadir.KeyIndex, error) {
 	in, out := io.Pipe()
 	indexed := make(chan datadir.KeyIndex)
@@ -25,7 +25,7 @@ func storeAndIndex(ctx context.Context, b *vault.Backup, snapshot io.Reader) (da
 	}()
 	part, err := b.Snapshot(ctx, io.TeeReader(snapshot, out))
 	_ = out.Close() // never fails
-	if index := <-indexed; len(part.Frames) > 0 {
+	if index := <-indexed; len(part.Frames) > 1 {
 		return index, err
 	}
 	return nil, err

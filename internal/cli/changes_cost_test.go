@@ -20,6 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/kube/typed"
@@ -38,10 +39,11 @@ func BenchmarkChanges(b *testing.B) {
 	k := newVaultFixture(b)
 	check(b, k.cluster.KillAll())
 	for _, m := range k.cluster.Config().Members {
-		check(b, k.cluster.Tune(m.Name, demo.Tuning{Quota: 8 << 30, NoFsync: true}))
+		check(b, k.cluster.Tune(m.Name, demo.Tuning{Quota: 16 << 30, NoFsync: true}))
 	}
 	check(b, k.cluster.Start(b.Context()))
-	s := newShippingFixture(k)
+	s := newShippingFixture(k, func(c *cluster.Config) { c.Members = c.Members[:1] })
+	s.keepOnlyFirstMember() // the others would triple the time that the writes take
 	codec, err := typed.NewCodec()
 	check(b, err)
 	s.fill(codec, size("SALVOR_BENCH_MB", "2000"))
@@ -125,6 +127,22 @@ func TestIntegrationChangesAreReadThroughTheIndex(t *testing.T) {
 	}
 	if out := list(t.TempDir()); !isComplete(out) {
 		t.Errorf("without the index, got:\n%s", out)
+	}
+}
+
+func (s *shippingFixture) keepOnlyFirstMember() {
+	ctx, first := s.t.Context(), s.cluster.Config().Members[0].Name
+	check(s.t, s.cluster.MoveLeader(ctx, first))
+	s.connect(first)
+	all, err := s.client.MemberList(ctx)
+	check(s.t, err)
+	for _, m := range all.Members {
+		if m.Name != first {
+			s.eventually(func() error { // etcd refuses until the members have been connected for a while
+				_, err := s.client.MemberRemove(ctx, m.ID)
+				return err
+			})
+		}
 	}
 }
 

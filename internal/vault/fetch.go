@@ -90,8 +90,8 @@ func (o *Opened) Unverified(ctx context.Context, name string) (crypt.Stream, err
 
 // PartAt gives random access to the plaintext of a part that lists its frames. It fetches and verifies only the chunks that it needs.
 func (o *Opened) PartAt(ctx context.Context, p catalog.Part) (*crypt.Pieces, error) {
-	sealed := &crypt.Pieces{Size: p.Sealed.Size, PieceSize: p.Chunk, Load: func(i int) ([]byte, error) {
-		return o.sources.chunk(ctx, p, i, make([]byte, min(p.Chunk, p.Sealed.Size)))
+	sealed := &crypt.Pieces{Size: p.Sealed.Size, PieceSize: p.Chunk, Load: func(i int, into []byte) ([]byte, error) {
+		return o.sources.chunk(ctx, p, i, into)
 	}}
 	return crypt.NewReaderAt(sealed, p, o.identities)
 }

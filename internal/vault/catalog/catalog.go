@@ -160,7 +160,7 @@ type Part struct {
 	Sealed   Digest   `json:"sealed"`
 	Chunk    int64    `json:"chunk"`  // stored bytes per chunk; the last chunk may be shorter
 	Chunks   []string `json:"chunks"` // the SHA-256 of each chunk, in hexadecimal
-	// Frames has the offset in the zstd stream at which each further 8 MiB of the plaintext start a frame. It may be absent.
+	// Frames has the offset in the zstd stream at which each further 4 MiB of the plaintext start a frame. It may be absent.
 	Frames []int64 `json:"frames,omitempty"`
 }
 

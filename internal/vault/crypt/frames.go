@@ -12,7 +12,7 @@ import (
 )
 
 // FrameSize is the amount of plaintext in each zstd frame of a part, except the last. Each frame can be read by itself.
-const FrameSize = 8 << 20
+const FrameSize = 4 << 20
 
 type countingWriter struct {
 	dst io.Writer
@@ -40,19 +40,21 @@ func NewReaderAt(sealed io.ReaderAt, part catalog.Part, identities []age.Identit
 	if !slices.IsSorted(bounds) || int64(len(part.Frames)) != max(part.Plain.Size-1, 0)/FrameSize {
 		return nil, i18n.Errorf("read %s: %w", part.Name, ErrDigest)
 	}
-	return &Pieces{Size: part.Plain.Size, PieceSize: FrameSize, Load: func(i int) ([]byte, error) {
-		frame := make([]byte, min(bounds[i+1]-bounds[i], 2*FrameSize))
+	buffer := make([]byte, 2*FrameSize)
+	return &Pieces{Size: part.Plain.Size, PieceSize: FrameSize, Load: func(i int, into []byte) ([]byte, error) {
+		frame := buffer[:min(bounds[i+1]-bounds[i], 2*FrameSize)]
 		if n, err := packed.ReadAt(frame, bounds[i]); n < len(frame) {
 			return nil, err
 		}
-		return z.DecodeAll(frame, make([]byte, 0, FrameSize))
+		return z.DecodeAll(frame, into[:0])
 	}}, nil
 }
 
 // Pieces is an io.ReaderAt for data that is loaded in pieces of one size. It keeps the last few, and is not safe for concurrent use.
 type Pieces struct {
 	Size, PieceSize int64
-	Load            func(piece int) ([]byte, error)
+	// Load reads a piece into a buffer that is large enough.
+	Load func(piece int, into []byte) ([]byte, error)
 	// Loads counts the calls of Load.
 	Loads int
 	kept  []piece
@@ -86,13 +88,18 @@ func (p *Pieces) piece(number int) ([]byte, error) {
 		return p.kept[i].data, nil
 	}
 	p.Loads++
-	data, err := p.Load(number)
+	var buffer []byte
+	if last := keptPieces - 1; len(p.kept) > last {
+		buffer, p.kept = p.kept[last].data, p.kept[:last]
+	}
+	size := int(min(p.PieceSize, p.Size))
+	data, err := p.Load(number, slices.Grow(buffer[:0], size)[:size])
 	if err != nil {
 		return nil, err
 	}
 	if int64(len(data)) != min(p.PieceSize, p.Size-int64(number)*p.PieceSize) {
 		return nil, ErrDigest
 	}
-	p.kept = slices.Insert(p.kept[:min(len(p.kept), keptPieces-1)], 0, piece{number, data})
+	p.kept = slices.Insert(p.kept, 0, piece{number, data})
 	return data, nil
 }

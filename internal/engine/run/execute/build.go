@@ -51,13 +51,7 @@ func (a buildMember) done(ctx context.Context, env Env) (action.State, any, erro
 			}
 			if d.ClusterID.OK && d.ClusterID.Value == want.ClusterID && d.MemberID.Value == want.MemberID && d.DB.OK {
 				want.Dir, want.Revision = dir, d.DB.Value.Revision
-				if isInPlace || len(a.Edits) > 0 || a.Seed != nil || m.Embedded() { // the db's revision may be higher by now
-					want.Revision = builtRevision(want, a.BuildMember)
-				}
-				if !isInPlace && !hasOwner(ctx, m, a.BuildMember) {
-					return action.No, nil, nil
-				}
-				return action.Yes, want, nil
+				return a.doneWith(ctx, m, want, isInPlace)
 			}
 			hasData := d.State == cluster.DirData || d.State == cluster.DirForeign
 			foreign = foreign || !isInPlace && hasData
@@ -67,6 +61,17 @@ func (a buildMember) done(ctx context.Context, env Env) (action.State, any, erro
 		return action.Unsure, unsuref("%s already exists with unexpected contents; inspect it and move it away", a.Dir), nil
 	}
 	return action.No, nil, nil
+}
+
+// doneWith returns the state of a build whose directory has the right IDs.
+func (a buildMember) doneWith(ctx context.Context, m cluster.Member, found Built, isInPlace bool) (action.State, any, error) {
+	if isInPlace || len(a.Edits) > 0 || a.Seed != nil || m.Embedded() { // the db's revision may be higher by now
+		found.Revision = builtRevision(found, a.BuildMember)
+	}
+	if !isInPlace && !hasOwner(ctx, m, a.BuildMember) {
+		return action.No, nil, nil
+	}
+	return action.Yes, found, nil
 }
 
 // builtRevision returns the revision that a member was built with, from the file that

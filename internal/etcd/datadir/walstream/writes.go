@@ -30,11 +30,39 @@ func (w Write) Covers(key string) bool {
 }
 
 // Writes returns the writes that the entry requests. For a transaction, that is its success branch.
+// They may share memory with the entry.
 func (e Entry) Writes() []Write {
-	if raftpb.EntryType(e.Type) != raftpb.EntryNormal || !wire.Writes(e.Data) {
+	if raftpb.EntryType(e.Type) != raftpb.EntryNormal {
 		return nil
 	}
-	req, _, err := wire.Unmarshal(e.Data)
+	if w, ok := singleWrite(e.Data); ok {
+		return []Write{w}
+	}
+	return anyWrites(e.Data)
+}
+
+// singleWrite parses the requests that an API server makes, several times as fast as anyWrites does.
+func singleWrite(data []byte) (w Write, ok bool) {
+	r, isSimple := wire.ParseRequest(data)
+	if isSimple && r.Field == wire.FieldPut {
+		p, ok := wire.ParsePut(r.Body)
+		return Write{Key: p.Key, Value: p.Value, Guard: -1}, ok
+	}
+	var t wire.Txn
+	if !isSimple || r.Field != wire.FieldTxn || !t.Parse(r.Body) || len(t.Compares) != 1 || len(t.Success) != 1 || !t.AddOp(t.Success[0]) || len(t.Ops) != 1 {
+		return w, false
+	}
+	op := t.Ops[0]
+	c, ok := wire.ParseCompare(t.Compares[0])
+	isGuard := c.Target == etcdserverpb.Compare_MOD && c.Result == etcdserverpb.Compare_EQUAL && bytes.Equal(c.Key, op.Put.Key)
+	return Write{Key: op.Put.Key, Value: op.Put.Value, Delete: op.Delete, Guard: c.Want}, ok && isGuard
+}
+
+func anyWrites(data []byte) []Write {
+	if !wire.Writes(data) {
+		return nil
+	}
+	req, _, err := wire.Unmarshal(data)
 	if err != nil {
 		return nil
 	}

@@ -89,41 +89,47 @@ func (b *undoer) undoOne(ctx context.Context, i worklist.Item) error {
 		return b.undoDeletion(ctx, i)
 	}
 	for range maxConflicts {
-		live, there, err := b.api.Live(ctx, i.Ref)
-		if err != nil || !there {
-			return err
-		}
-		if recreate.Terminating(live) {
-			return b.unblockDeletion(ctx, i.Ref, live)
-		}
-		record, recorded := b.log.records[i.Ref]
-		if !recorded && b.wrote(live) && !b.dryRun { // Create was interrupted before it recorded the object
-			if err := b.adopt(i, live); err != nil {
-				return err
-			}
-			record, recorded = b.log.records[i.Ref], true
-		}
-		if !recorded {
-			b.foundWork = b.foundWork || b.wrote(live)
-			return nil
-		}
-		if restored, err := b.isRestored(record, live); err != nil || restored {
-			return err
-		}
-		why, err := b.reasonToKeep(ctx, record, live)
-		if err != nil || !why.IsZero() {
-			b.keep(i.Ref, live, why)
-			return err
-		}
-		b.foundWork = true
-		if b.dryRun {
-			return nil
-		}
-		if err := b.undo(ctx, record, live); !client.HasStatus(err, http.StatusConflict) {
+		if hasChanged, err := b.tryUndo(ctx, i); !hasChanged {
 			return err
 		}
 	}
 	return i18n.Errorf("the object keeps changing")
+}
+
+// tryUndo is one attempt of undoOne. hasChanged is true if the object was written again after it was read.
+func (b *undoer) tryUndo(ctx context.Context, i worklist.Item) (hasChanged bool, _ error) {
+	live, there, err := b.api.Live(ctx, i.Ref)
+	if err != nil || !there {
+		return false, err
+	}
+	if recreate.Terminating(live) {
+		return false, b.unblockDeletion(ctx, i.Ref, live)
+	}
+	record, recorded := b.log.records[i.Ref]
+	if !recorded && b.wrote(live) && !b.dryRun { // Create was interrupted before it recorded the object
+		if err := b.adopt(i, live); err != nil {
+			return false, err
+		}
+		record, recorded = b.log.records[i.Ref], true
+	}
+	if !recorded {
+		b.foundWork = b.foundWork || b.wrote(live)
+		return false, nil
+	}
+	if restored, err := b.isRestored(record, live); err != nil || restored {
+		return false, err
+	}
+	why, err := b.reasonToKeep(ctx, record, live)
+	if err != nil || !why.IsZero() {
+		b.keep(i.Ref, live, why)
+		return false, err
+	}
+	b.foundWork = true
+	if b.dryRun {
+		return false, nil
+	}
+	err = b.undo(ctx, record, live)
+	return client.HasStatus(err, http.StatusConflict), err
 }
 
 // keep records why an object is left as it is. A pause is left too, because its dependents may be gone now.
