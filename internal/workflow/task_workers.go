@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
-	"github.com/salvor-project/salvor/internal/workflow/workers"
+	"github.com/salvor-project/salvor/internal/workflow/unlisted"
 )
 
 // AddWorkers extends the fleet of a task by the workers that salvor.yaml does not list, and returns their
@@ -33,7 +33,7 @@ func (w *Workflow) AddWorkers(ctx context.Context, fleet *rpc.Fleet, caseName st
 }
 
 // findWorkersOfAnyMember prefers a serving member. With expired certificates, only the files can be read.
-func (w *Workflow) findWorkersOfAnyMember(ctx context.Context, fleet *rpc.Fleet, caseName string) (workers.Found, error) {
+func (w *Workflow) findWorkersOfAnyMember(ctx context.Context, fleet *rpc.Fleet, caseName string) (unlisted.Workers, error) {
 	facts := fleet.Observe(ctx, time.Now(), w.ObserveTimeout(), observe.HashNone)
 	source := selection.Candidate{Kind: selection.FromSurvivor}
 	for _, member := range fleet.Config.Members {
@@ -44,7 +44,7 @@ func (w *Workflow) findWorkersOfAnyMember(ctx context.Context, fleet *rpc.Fleet,
 		}
 	}
 	if source.DB == "" {
-		return workers.Found{}, i18n.Errorf("no reachable member has data")
+		return unlisted.Workers{}, i18n.Errorf("no reachable member has data")
 	}
 	return w.findWorkers(ctx, fleet, caseName, facts, source)
 }

@@ -3,16 +3,15 @@ package workflow
 import (
 	"context"
 
-	"github.com/salvor-project/salvor/internal/workflow/apiservers"
 	"github.com/salvor-project/salvor/internal/workflow/login"
-	"github.com/salvor-project/salvor/internal/workflow/workers"
+	"github.com/salvor-project/salvor/internal/workflow/unlisted"
 )
 
 // addAPIServers adds the API servers that the data names to the fleet and the facts, so that the plan
 // stops them. Those that cannot be added are passed to the planner.
 func (g *gathering) addAPIServers(ctx context.Context) {
-	search := apiservers.Search{Fleet: g.fleet, Facts: g.Facts, Timeout: SurveyTimeout,
-		Dialer: &login.Dialer{Transport: g.w.Transport, Version: g.w.Version, Timeout: workers.LoginTimeout}}
+	search := unlisted.APIServerSearch{Fleet: g.fleet, Facts: g.Facts, Timeout: SurveyTimeout,
+		Dialer: &login.Dialer{Transport: g.w.Transport, Version: g.w.Version, Timeout: unlisted.LoginTimeout}}
 	if g.fleet.Locked() {
 		search.Case = g.choices.Case
 	}

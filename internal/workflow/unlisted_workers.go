@@ -18,7 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/workflow/login"
-	"github.com/salvor-project/salvor/internal/workflow/workers"
+	"github.com/salvor-project/salvor/internal/workflow/unlisted"
 )
 
 // addWorkers adds the workers in the source's data to the fleet and the facts. The plan stores them like
@@ -64,20 +64,20 @@ func (g *gathering) observeAdded(ctx context.Context) {
 }
 
 // FindWorkers connects to the workers that a running member's data names and the fleet lacks.
-func (w *Workflow) FindWorkers(ctx context.Context, fleet *rpc.Fleet) (workers.Found, error) {
+func (w *Workflow) FindWorkers(ctx context.Context, fleet *rpc.Fleet) (unlisted.Workers, error) {
 	facts := fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone)
 	_, member, _, err := backup.BestLiveMember(ctx, fleet)
 	if err != nil {
-		return workers.Found{}, err
+		return unlisted.Workers{}, err
 	}
 	return w.findWorkers(ctx, fleet, "", facts, selection.Candidate{Kind: selection.FromSurvivor, DB: member})
 }
 
 // findWorkers reads the nodes in a source and connects to them.
-func (w *Workflow) findWorkers(ctx context.Context, fleet *rpc.Fleet, caseName string, f cluster.Facts, source selection.Candidate) (workers.Found, error) {
+func (w *Workflow) findWorkers(ctx context.Context, fleet *rpc.Fleet, caseName string, f cluster.Facts, source selection.Candidate) (unlisted.Workers, error) {
 	nodes, err := w.storedNodes(ctx, fleet, f, source)
 	if err != nil {
-		return workers.Found{}, err
+		return unlisted.Workers{}, err
 	}
 	return w.connectWorkers(ctx, w.workerSearch(fleet, caseName, f), nodes), nil
 }
@@ -98,8 +98,8 @@ func (w *Workflow) storedNodes(ctx context.Context, fleet *rpc.Fleet, f cluster.
 	return h.StoredNodes(ctx, f.Config, from)
 }
 
-func (w *Workflow) workerSearch(fleet *rpc.Fleet, caseName string, f cluster.Facts) workers.Search {
-	search := workers.Search{Fleet: fleet, Facts: f, Dialer: &login.Dialer{Transport: w.Transport, Version: w.Version, Timeout: workers.LoginTimeout}}
+func (w *Workflow) workerSearch(fleet *rpc.Fleet, caseName string, f cluster.Facts) unlisted.WorkerSearch {
+	search := unlisted.WorkerSearch{Fleet: fleet, Facts: f, Dialer: &login.Dialer{Transport: w.Transport, Version: w.Version, Timeout: unlisted.LoginTimeout}}
 	if fleet.Locked() {
 		search.Case = caseName
 	}
@@ -107,7 +107,7 @@ func (w *Workflow) workerSearch(fleet *rpc.Fleet, caseName string, f cluster.Fac
 }
 
 // connectWorkers gets three times as long as an observation, because it logs in to a few hosts at a time.
-func (w *Workflow) connectWorkers(ctx context.Context, search workers.Search, nodes []cluster.StoredNode) workers.Found {
+func (w *Workflow) connectWorkers(ctx context.Context, search unlisted.WorkerSearch, nodes []cluster.StoredNode) unlisted.Workers {
 	limit := 3 * w.ObserveTimeout()
 	ctx, cancel := timelimit.WithTimeoutCause(ctx, limit, i18n.Errorf("the search for workers ended after %s; increase --budget", limit))
 	defer cancel()
@@ -119,7 +119,7 @@ func (w *Workflow) connectWorkers(ctx context.Context, search workers.Search, no
 // provideWorkers lets a run connect to the workers that its plan only names. The caller must call done.
 func (w *Workflow) provideWorkers(r *run.Runner) (done func()) {
 	var once sync.Once
-	var found workers.Found
+	var found unlisted.Workers
 	r.Workers = func(ctx context.Context, nodes []cluster.StoredNode) ([]*rpc.Host, cluster.Config) {
 		once.Do(func() {
 			search := w.workerSearch(r.Fleet, "", cluster.Facts{})

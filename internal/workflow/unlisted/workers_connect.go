@@ -1,4 +1,4 @@
-package workers
+package unlisted
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ import (
 
 // connector holds what the connections of one search share.
 type connector struct {
-	Search
+	WorkerSearch
 	// model has the SSH settings. controlPlane is its kubelet, and renewed the control plane's newest lease.
 	model        cluster.Host
 	controlPlane discover.Kubelet

@@ -1,4 +1,4 @@
-package workers
+package unlisted
 
 import (
 	"context"
@@ -43,7 +43,7 @@ clusters: [{name: c, cluster: {server: %q, certificate-authority: %q}}]`, server
 }
 
 // newSearch returns a search in a cluster with the control plane node cp.
-func newSearch(t *testing.T, ca string, dial func(cluster.Host) (transport.Transport, error)) Search {
+func newSearch(t *testing.T, ca string, dial func(cluster.Host) (transport.Transport, error)) WorkerSearch {
 	t.Setenv(sshconfig.Variable, "none")
 	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "cp", Via: cluster.ViaSSH, Address: "ops@cp", StateDir: t.TempDir()}}}
 	cfg.Kubernetes.Nodes = []cluster.Node{{Host: "cp", API: api, APIServer: cluster.Component{Systemd: "api"}}}
@@ -52,7 +52,7 @@ func newSearch(t *testing.T, ca string, dial func(cluster.Host) (transport.Trans
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { fleet.Close() })
-	return Search{Fleet: fleet, Case: "c", Facts: cluster.Facts{Hosts: []cluster.HostFacts{{Name: "cp", Reached: cluster.Is(cluster.HostInfo{})}}},
+	return WorkerSearch{Fleet: fleet, Case: "c", Facts: cluster.Facts{Hosts: []cluster.HostFacts{{Name: "cp", Reached: cluster.Is(cluster.HostInfo{})}}},
 		Dialer: &login.Dialer{Version: "test", Transport: dial}}
 }
 

@@ -1,7 +1,7 @@
-// Package workers connects to the workers that the cluster's data names and salvor.yaml does not.
+// Package unlisted connects to the workers and API servers that the cluster's data names and salvor.yaml does not.
 // Data can be a copy of another cluster's, so a node is dialed only if the data shows that it reported
 // to this control plane, and used only if its own files agree.
-package workers
+package unlisted
 
 import (
 	"cmp"
@@ -30,8 +30,8 @@ const (
 	maxLeaseLag = time.Minute
 )
 
-// Search finds the workers of one cluster.
-type Search struct {
+// WorkerSearch finds the workers of one cluster.
+type WorkerSearch struct {
 	Fleet  *rpc.Fleet
 	Facts  cluster.Facts
 	Dialer *login.Dialer
@@ -39,8 +39,8 @@ type Search struct {
 	Case string
 }
 
-// Found is the result of a search. The caller closes the hosts.
-type Found struct {
+// Workers is the result of a search. The caller closes the hosts.
+type Workers struct {
 	Hosts []*rpc.Host
 	Nodes []cluster.Node
 	// Skipped names the workers that cannot be used, and Why is the reason for the first.
@@ -54,7 +54,7 @@ type Found struct {
 
 // Connect connects to the nodes that the fleet lacks, until ctx is done. It finds nothing unless a
 // reachable control plane node is among the nodes, with its name and address.
-func (s Search) Connect(ctx context.Context, nodes []cluster.StoredNode) (found Found) {
+func (s WorkerSearch) Connect(ctx context.Context, nodes []cluster.StoredNode) (found Workers) {
 	anchor, renewed := s.anchor(nodes)
 	nodes = slices.DeleteFunc(slices.Clone(nodes), s.isListed)
 	found.unit = s.Fleet.Config.Profile().WorkerUnit
@@ -69,7 +69,7 @@ func (s Search) Connect(ctx context.Context, nodes []cluster.StoredNode) (found 
 	}
 	ctx, cancel := context.WithCancelCause(timelimit.Share(ctx)) // the uploads to some workers slow down the logins to others
 	defer cancel(nil)
-	c := &connector{Search: s, model: anchor.Host, renewed: renewed, slots: make(chan struct{}, parallel), giveUp: cancel}
+	c := &connector{WorkerSearch: s, model: anchor.Host, renewed: renewed, slots: make(chan struct{}, parallel), giveUp: cancel}
 	var err error
 	if c.controlPlane, err = anchor.Kubelet(ctx); err != nil {
 		cancel(err)
@@ -86,7 +86,7 @@ func (s Search) Connect(ctx context.Context, nodes []cluster.StoredNode) (found 
 
 // Unlisted names the nodes that Connect would try. It reports false if one is a control plane node, of which the
 // operator must be warned in advance.
-func (s Search) Unlisted(nodes []cluster.StoredNode) (names []string, onlyWorkers bool) {
+func (s WorkerSearch) Unlisted(nodes []cluster.StoredNode) (names []string, onlyWorkers bool) {
 	anchor, _ := s.anchor(nodes)
 	for _, n := range nodes {
 		switch {
@@ -102,7 +102,7 @@ func (s Search) Unlisted(nodes []cluster.StoredNode) (names []string, onlyWorker
 
 // anchor returns a reachable control plane host that is in the data, preferably one with SSH settings,
 // and the newest lease renewal of all that are in the data.
-func (s Search) anchor(nodes []cluster.StoredNode) (host *rpc.Host, renewed time.Time) {
+func (s WorkerSearch) anchor(nodes []cluster.StoredNode) (host *rpc.Host, renewed time.Time) {
 	cfg := s.Fleet.Config
 	for _, n := range cfg.APIServers() {
 		i := slices.IndexFunc(nodes, func(x cluster.StoredNode) bool { return discover.IsConfiguredAs(x, cfg, n) && !x.Renewed.IsZero() })
@@ -119,13 +119,13 @@ func (s Search) anchor(nodes []cluster.StoredNode) (host *rpc.Host, renewed time
 	return host, renewed
 }
 
-func (s Search) isListed(n cluster.StoredNode) bool {
+func (s WorkerSearch) isListed(n cluster.StoredNode) bool {
 	_, isHost := s.Fleet.Config.Host(n.Name)
 	return isHost || slices.ContainsFunc(s.Fleet.Config.Kubernetes.Nodes, func(o cluster.Node) bool { return o.NodeName() == n.Name })
 }
 
 // Drop closes all hosts, and counts them as skipped.
-func (f *Found) Drop(why error) {
+func (f *Workers) Drop(why error) {
 	for _, h := range f.Hosts {
 		_ = h.Close()
 		f.Skipped, f.Why = append(f.Skipped, h.Name), cmp.Or(f.Why, why)
@@ -134,7 +134,7 @@ func (f *Found) Drop(why error) {
 }
 
 // Warnings returns one warning for all skipped workers, and one for all unlisted servers.
-func (f *Found) Warnings() (warnings []i18n.Text) {
+func (f *Workers) Warnings() (warnings []i18n.Text) {
 	const shown = 5
 	if len(f.unlistedServers) > 0 {
 		warnings = append(warnings, i18n.Textf("The data names servers that this plan does not stop: %s. If they still belong to this cluster, stop them before you continue, or they will keep acting on the old data.",

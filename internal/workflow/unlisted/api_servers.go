@@ -1,7 +1,4 @@
-// Package apiservers connects to the API servers that the cluster's data names and salvor.yaml does not.
-// Data can be a copy of another cluster's, so one is dialed only if the same data also names a listed
-// host, and used only if its own settings lead to a member's current address.
-package apiservers
+package unlisted
 
 import (
 	"cmp"
@@ -25,8 +22,9 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/login"
 )
 
-// Search finds the unlisted API servers of one cluster.
-type Search struct {
+// APIServerSearch finds the unlisted API servers of one cluster. Data can be a copy of another cluster's, so one is dialed
+// only if the same data also names a listed host, and used only if its own settings lead to a member's current address.
+type APIServerSearch struct {
 	Fleet  *rpc.Fleet
 	Facts  cluster.Facts
 	Dialer *login.Dialer
@@ -41,7 +39,7 @@ type Leads map[string]bool
 
 // Addresses returns the unlisted API servers in a source, and in the data that is being served, which may
 // be newer. After an error, the result is partial.
-func (s Search) Addresses(ctx context.Context, source selection.Candidate) (leads Leads, err error) {
+func (s APIServerSearch) Addresses(ctx context.Context, source selection.Candidate) (leads Leads, err error) {
 	leads = Leads{}
 	stored, known := diagnose.StoredAPIServers(s.Facts, source)
 	s.addLeads(leads, stored)
@@ -58,7 +56,7 @@ func (s Search) Addresses(ctx context.Context, source selection.Candidate) (lead
 }
 
 // addLeads adds the API servers in one copy of the data. A listed host's former address does not show whose data it is.
-func (s Search) addLeads(leads Leads, addresses []string) {
+func (s APIServerSearch) addLeads(leads Leads, addresses []string) {
 	isOurs := slices.ContainsFunc(addresses, func(address string) bool {
 		_, listed := s.hostAt(address)
 		return listed
@@ -70,7 +68,7 @@ func (s Search) addLeads(leads Leads, addresses []string) {
 	}
 }
 
-func (s Search) read(ctx context.Context, m cluster.Member, live bool) ([]string, error) {
+func (s APIServerSearch) read(ctx context.Context, m cluster.Member, live bool) ([]string, error) {
 	ctx, cancel := timelimit.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	h, err := s.Fleet.Host(m.Host)
@@ -81,14 +79,14 @@ func (s Search) read(ctx context.Context, m cluster.Member, live bool) ([]string
 }
 
 // isAccountedFor reports whether an address is that of a listed API server, is declared gone, or cannot be a host's.
-func (s Search) isAccountedFor(address string) bool {
+func (s APIServerSearch) isAccountedFor(address string) bool {
 	h, _ := s.hostAt(address)
 	n, _ := s.Fleet.Config.Node(h.Name)
 	return n.API != "" || h.Gone || slices.Contains(s.Fleet.Config.Kubernetes.GoneAPIServers, address) || !net.ParseIP(address).IsGlobalUnicast()
 }
 
 // hostAt returns the listed host that has an address.
-func (s Search) hostAt(address string) (cluster.Host, bool) {
+func (s APIServerSearch) hostAt(address string) (cluster.Host, bool) {
 	for _, h := range s.Fleet.Config.Hosts {
 		seen, _ := s.Facts.Host(h.Name)
 		if slices.Contains(seen.Node.Addresses.Value, address) || slices.Contains(discover.AddressesOf(s.Fleet.Config, h.Name), address) {
@@ -100,7 +98,7 @@ func (s Search) hostAt(address string) (cluster.Host, bool) {
 
 // Connect returns the fleet with those of the API servers that use the cluster's etcd, and the ones that
 // may do so but cannot be controlled. The caller closes the new hosts.
-func (s Search) Connect(ctx context.Context, leads Leads) (fleet *rpc.Fleet, left []plan.UnlistedAPIServer) {
+func (s APIServerSearch) Connect(ctx context.Context, leads Leads) (fleet *rpc.Fleet, left []plan.UnlistedAPIServer) {
 	fleet = s.Fleet
 	addresses := slices.Sorted(maps.Keys(leads))
 	visits := wait.Parallel(addresses, func(address string) visit {
@@ -124,7 +122,7 @@ func (s Search) Connect(ctx context.Context, leads Leads) (fleet *rpc.Fleet, lef
 	return fleet, left
 }
 
-func (s Search) usesEtcd(found discover.Found) bool {
+func (s APIServerSearch) usesEtcd(found discover.Found) bool {
 	return slices.ContainsFunc(s.Fleet.Config.Members, func(m cluster.Member) bool {
 		seen, _ := s.Facts.Host(m.Host)
 		return found.UsesMember(m, seen.Node.Addresses.Value)
@@ -139,7 +137,7 @@ type visit struct {
 }
 
 // visit tries each route to an address, until one leads to it.
-func (s Search) visit(ctx context.Context, address string) (v visit) {
+func (s APIServerSearch) visit(ctx context.Context, address string) (v visit) {
 	ctx, cancel := timelimit.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	options := discover.Options{Survey: true, OnlyNode: true}
@@ -165,7 +163,7 @@ func (s Search) visit(ctx context.Context, address string) (v visit) {
 }
 
 // model returns a reachable host whose SSH settings apply to the others.
-func (s Search) model() cluster.Host {
+func (s APIServerSearch) model() cluster.Host {
 	hosts := s.Fleet.Config.Hosts
 	i := slices.IndexFunc(hosts, func(h cluster.Host) bool {
 		seen, _ := s.Facts.Host(h.Name)
@@ -175,7 +173,7 @@ func (s Search) model() cluster.Host {
 }
 
 // add returns the fleet with a visited host's node. After an error, it returns the fleet unchanged.
-func (s Search) add(ctx context.Context, fleet *rpc.Fleet, v visit) (*rpc.Fleet, error) {
+func (s APIServerSearch) add(ctx context.Context, fleet *rpc.Fleet, v visit) (*rpc.Fleet, error) {
 	nodes := v.found.Config.APIServers()
 	if len(nodes) == 0 {
 		return fleet, i18n.Errorf("its kube-apiserver is neither a systemd unit nor a static pod")

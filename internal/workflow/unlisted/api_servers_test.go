@@ -1,4 +1,4 @@
-package apiservers
+package unlisted
 
 import (
 	"maps"
@@ -9,7 +9,7 @@ import (
 )
 
 func TestOnlyOurOwnDataLeadsToALogin(t *testing.T) {
-	s := Search{Fleet: &rpc.Fleet{Config: cluster.Config{
+	s := APIServerSearch{Fleet: &rpc.Fleet{Config: cluster.Config{
 		Hosts: []cluster.Host{{Name: "cp"}}, Moves: cluster.Moves{{From: "192.0.2.11", To: "192.0.2.1"}},
 		Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{{Host: "cp", API: "https://192.0.2.1:6443"}}, GoneAPIServers: []string{"192.0.2.3"}},
 	}}}
