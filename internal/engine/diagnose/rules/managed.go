@@ -21,7 +21,7 @@ const (
 // need only the API.
 func rulesFor(v view.Cluster) []rule {
 	managed := v.Facts.Config.Managed != nil
-	return slices.DeleteFunc(table(), func(r rule) bool {
+	return slices.DeleteFunc(slices.Clone(table()), func(r rule) bool {
 		switch r.code {
 		case ManagedUnreachable, ManagedCredentials, ManagedNotReady, ManagedReplaced:
 			return !managed

@@ -84,7 +84,7 @@ type hostObjects struct {
 }
 
 func objectsByHost(v view.Cluster) []hostObjects {
-	var out []hostObjects
+	out := make([]hostObjects, 0, len(v.Facts.Hosts))
 	for _, h := range v.Facts.Hosts {
 		if h.Reached.OK && h.Node.Objects.OK && !v.HasStrayServer(h.Name) {
 			out = append(out, hostObjects{h.Name, h.Node.Objects.Value})

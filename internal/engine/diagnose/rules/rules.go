@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -72,8 +73,18 @@ func (s occurrence) rated(c Confidence) occurrence {
 	return s
 }
 
-// table returns the rule table. Causes come before their effects.
+// table returns the rule table, which callers must not change. Causes come before their effects.
 func table() []rule {
+	built.Do(func() { built.rules = buildTable() })
+	return built.rules
+}
+
+var built struct { // a diagnosis reads the table several times, and building it is a tenth of the work
+	sync.Once
+	rules []rule
+}
+
+func buildTable() []rule {
 	return slices.Concat(
 		of(cluster.LinkHost, hostRules(), clockRules(), diskRules(), loadRules(), addressRules(), networkRules(), resetRules()),
 		of(cluster.LinkEtcd, etcdCertificateRules()),

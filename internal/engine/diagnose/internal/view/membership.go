@@ -83,13 +83,7 @@ func (v Cluster) IsVoter(m Member) bool {
 
 // IntactVoters returns the voters of the lineage whose files etcd can start from.
 func (v Cluster) IntactVoters() []Member {
-	var out []Member
-	for _, m := range v.Members {
-		if v.IsIntactVoter(m) {
-			out = append(out, m)
-		}
-	}
-	return out
+	return v.where(func(m *Member) bool { return v.IsIntactVoter(*m) })
 }
 
 // IsIntactVoter reports whether a member votes in the lineage and has files that etcd can start from.

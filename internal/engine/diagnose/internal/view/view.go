@@ -42,7 +42,7 @@ type Cluster struct {
 
 // OfMembers returns a view with only the members and their lineage.
 func OfMembers(f cluster.Facts) Cluster {
-	v := Cluster{Facts: f}
+	v := Cluster{Facts: f, Members: slices.Grow([]Member(nil), len(f.Config.Members))}
 	for _, m := range f.Config.Members {
 		v.Members = append(v.Members, newMember(f, m))
 	}
@@ -84,10 +84,14 @@ func (v Cluster) Member(name string) Member {
 
 // InState returns the members that are in any of the given states.
 func (v Cluster) InState(states ...cluster.State) []Member {
-	var out []Member
-	for _, m := range v.Members {
-		if slices.Contains(states, m.State) {
-			out = append(out, m)
+	return v.where(func(m *Member) bool { return slices.Contains(states, m.State) })
+}
+
+// where returns the members that match. It allocates at most once, because a Member takes kilobytes.
+func (v Cluster) where(matches func(*Member) bool) (out []Member) {
+	for i := range v.Members {
+		if matches(&v.Members[i]) {
+			out = append(slices.Grow(out, len(v.Members)-i), v.Members[i])
 		}
 	}
 	return out
