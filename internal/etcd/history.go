@@ -54,6 +54,24 @@ func (c *Client) History(ctx context.Context, since int64, fn func(Change) error
 	return r, nil
 }
 
+// OldestRevision returns the oldest revision that the member can still read, given its current one. It needs no quorum.
+// A watch would tell too, but makes etcd load all of its history into memory.
+func (c *Client) OldestRevision(ctx context.Context, current int64) (int64, error) {
+	low, high := int64(1), current
+	for low < high {
+		middle := low + (high-low)/2
+		switch compacted, err := c.isCompacted(ctx, middle); {
+		case err != nil:
+			return 0, err
+		case compacted:
+			low = middle + 1
+		default:
+			high = middle
+		}
+	}
+	return low, nil
+}
+
 // watchRange watches the revisions in r. If r.From is compacted, it returns the oldest revision
 // that remains.
 //

@@ -63,6 +63,9 @@ func TestHistory(t *testing.T) {
 		if d := cmp.Diff(want, append(got, fmt.Sprint(reach))); d != "" {
 			t.Errorf("since %d: %s", since, d)
 		}
+		if oldest, err := c.OldestRevision(ctx, 11); err != nil || since == 0 && oldest != reach.From || since == 12 && oldest != 1 {
+			t.Errorf("since %d: got the oldest revision %d (%v), but the history has %v", since, oldest, err, reach)
+		}
 	}
 	expect(10, "/r/a@10=3 (10-10)", "/r/b@11 deleted", "{10 11}")
 	expect(12, "{12 11}")

@@ -80,6 +80,11 @@ func (v verifier) allLinks(ctx context.Context, _ []casefile.Check) []casefile.C
 	return append([]casefile.Check{v.links(ctx)}, v.untestedNetwork()...)
 }
 
+// podChecks is allLinks for a recovery.
+func (v verifier) podChecks() []casefile.Check {
+	return append([]casefile.Check{v.podLinks()}, v.untestedNetwork()...)
+}
+
 // podLinksCheck is the name of the check that podLinks makes.
 const podLinksCheck = "pod-links"
 

@@ -57,4 +57,8 @@ func TestUntriedNetworkIsAWarning(t *testing.T) {
 	if len(got) != 2 || got[0].Result != casefile.Passed || got[1].Name != casefile.UntestedNetwork || !strings.Contains(got[1].Text.String(), "hm1, hm3") {
 		t.Errorf("got %+v, want a pass and a warning about two nodes", got)
 	}
+	afterRecovery := verifier{Subject: Subject{Facts: w.Facts}}.podChecks()
+	if len(afterRecovery) != 2 || afterRecovery[1].Name != casefile.UntestedNetwork {
+		t.Errorf("after a recovery: got %+v, want the warning too", afterRecovery)
+	}
 }

@@ -67,8 +67,6 @@ type memberReader struct {
 
 const connectTimeout = 10 * time.Second
 
-var errFound = i18n.Errorf("iteration stopped")
-
 func (r *memberReader) connect(ctx context.Context, m cluster.Member, credentials cluster.TLS) (walstream.Applied, error) {
 	first, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
@@ -80,12 +78,12 @@ func (r *memberReader) connect(ctx context.Context, m cluster.Member, credential
 	if err != nil {
 		return walstream.Applied{}, err
 	}
-	revisions, err := c.History(ctx, 1, func(etcd.Change) error { return errFound })
-	if err != nil && !errors.Is(err, errFound) {
+	oldest, err := c.OldestRevision(ctx, live.Value.Revision)
+	if err != nil {
 		_ = c.Close() // it has only read
 		return walstream.Applied{}, err
 	}
-	r.client, r.compacted = c, revisions.From
+	r.client, r.compacted = c, oldest
 	return walstream.Applied{Index: live.Value.AppliedIndex, Term: live.Value.Term}, nil
 }
 

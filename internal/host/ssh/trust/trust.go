@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 
@@ -48,7 +49,7 @@ func (h *Hosts) scan(name string, content []byte) (hasKeys bool, _ error) {
 		n++
 		marker, _, _, _, _, err := ssh.ParseKnownHosts(line)
 		switch {
-		case err != nil && bytes.HasPrefix(bytes.TrimSpace(line), []byte("@revoked")):
+		case err != nil && !errors.Is(err, io.EOF) && bytes.Contains(line, []byte("@revoked")): // io.EOF is a comment
 			return false, i18n.Errorf("%s:%d: %w", name, n, err)
 		case marker == "cert-authority":
 			h.caLines[fmt.Sprintf("%s:%d", name, n)] = true

@@ -69,30 +69,31 @@ func TestCheck(t *testing.T) {
 		key            ssh.PublicKey
 		want           string
 	}{
-		"a known key":              {line("cp", key), "cp:22", key, "trusted"},
-		"a hashed name":            {line(knownhosts.HashHostname("cp"), key), "cp:22", key, "trusted"},
-		"an empty file":            {"", "cp:22", key, "unknown"},
-		"another host's key":       {line("other", key), "cp:22", key, "unknown"},
-		"a changed key":            {"\n" + line("cp", other), "cp:22", key, "differs from known_hosts:2"},
-		"known without the port":   {line("cp", key), "cp:2222", key, "trusted"},
-		"known at another port":    {line("[cp]:2222", key), "cp:22", key, "unknown"},
-		"changed at this port":     {line("[cp]:2222", other) + line("cp", key), "cp:2222", key, "differs from known_hosts:1"},
-		"a revoked key":            {line("cp", key) + line("@revoked *", key), "cp:22", key, "revoked at known_hosts:2"},
-		"invalid lines":            {"half a\n" + line("cp", key), "cp:22", key, "trusted"},
-		"only invalid lines":       {"half a\n", "cp:22", key, "unknown"},
-		"invalid lines, changed":   {"half a\n" + line("cp", other), "cp:22", key, "differs from known_hosts:2"},
-		"invalid lines, revoked":   {"half a\n" + line("@revoked *", key), "cp:22", key, "revoked at known_hosts:2"},
-		"a certificate":            {authority, "cp:22", cert, "trusted"},
-		"a certificate at a port":  {authority, "cp:2222", cert, "trusted"},
-		"a CA is not a host key":   {authority, "cp:22", key, "unknown"},
-		"another CA":               {authority, "cp:22", certify(stranger, ssh.HostCert, time.Hour, "cp"), "uncertified, unknown"},
-		"another principal":        {authority, "cp:22", certify(ca, ssh.HostCert, time.Hour, "other"), "uncertified, unknown"},
-		"a user certificate":       {authority, "cp:22", certify(ca, ssh.UserCert, time.Hour, "cp"), "uncertified, unknown"},
-		"expired":                  {authority, "cp:22", certify(ca, ssh.HostCert, -time.Hour, "cp"), "uncertified, unknown"},
-		"expired, but a known key": {authority + line("cp", key), "cp:22", certify(ca, ssh.HostCert, -time.Hour, "cp"), "trusted"},
-		"no CA, and a changed key": {line("cp", other), "cp:22", cert, "uncertified, differs from known_hosts:1"},
-		"a revoked CA":             {authority + "@revoked * " + ca.Key(), "cp:22", cert, "revoked at known_hosts:2"},
-		"certified, but revoked":   {authority + line("@revoked *", key), "cp:22", cert, "revoked at known_hosts:2"},
+		"a known key":               {line("cp", key), "cp:22", key, "trusted"},
+		"a hashed name":             {line(knownhosts.HashHostname("cp"), key), "cp:22", key, "trusted"},
+		"an empty file":             {"", "cp:22", key, "unknown"},
+		"another host's key":        {line("other", key), "cp:22", key, "unknown"},
+		"a changed key":             {"\n" + line("cp", other), "cp:22", key, "differs from known_hosts:2"},
+		"known without the port":    {line("cp", key), "cp:2222", key, "trusted"},
+		"known at another port":     {line("[cp]:2222", key), "cp:22", key, "unknown"},
+		"changed at this port":      {line("[cp]:2222", other) + line("cp", key), "cp:2222", key, "differs from known_hosts:1"},
+		"a revoked key":             {line("cp", key) + line("@revoked *", key), "cp:22", key, "revoked at known_hosts:2"},
+		"invalid lines":             {"half a\n" + line("cp", key), "cp:22", key, "trusted"},
+		"only invalid lines":        {"half a\n", "cp:22", key, "unknown"},
+		"a revocation in a comment": {"# @revoked x\n" + line("cp", key), "cp:22", key, "trusted"},
+		"invalid lines, changed":    {"half a\n" + line("cp", other), "cp:22", key, "differs from known_hosts:2"},
+		"invalid lines, revoked":    {"half a\n" + line("@revoked *", key), "cp:22", key, "revoked at known_hosts:2"},
+		"a certificate":             {authority, "cp:22", cert, "trusted"},
+		"a certificate at a port":   {authority, "cp:2222", cert, "trusted"},
+		"a CA is not a host key":    {authority, "cp:22", key, "unknown"},
+		"another CA":                {authority, "cp:22", certify(stranger, ssh.HostCert, time.Hour, "cp"), "uncertified, unknown"},
+		"another principal":         {authority, "cp:22", certify(ca, ssh.HostCert, time.Hour, "other"), "uncertified, unknown"},
+		"a user certificate":        {authority, "cp:22", certify(ca, ssh.UserCert, time.Hour, "cp"), "uncertified, unknown"},
+		"expired":                   {authority, "cp:22", certify(ca, ssh.HostCert, -time.Hour, "cp"), "uncertified, unknown"},
+		"expired, but a known key":  {authority + line("cp", key), "cp:22", certify(ca, ssh.HostCert, -time.Hour, "cp"), "trusted"},
+		"no CA, and a changed key":  {line("cp", other), "cp:22", cert, "uncertified, differs from known_hosts:1"},
+		"a revoked CA":              {authority + "@revoked * " + ca.Key(), "cp:22", cert, "revoked at known_hosts:2"},
+		"certified, but revoked":    {authority + line("@revoked *", key), "cp:22", cert, "revoked at known_hosts:2"},
 	} {
 		hosts, err := readCertificate(t, c.known)
 		if err != nil {
@@ -107,6 +108,9 @@ func TestCheck(t *testing.T) {
 func TestReadErrors(t *testing.T) {
 	if _, err := readCertificate(t, line("cp", newKey(t))+"@revoked x y z\n"); err == nil || !strings.Contains(err.Error(), "known_hosts:2") {
 		t.Errorf("an invalid revocation: got %v, want an error with its line", err)
+	}
+	if _, err := readCertificate(t, strings.TrimSpace(line("cp", newKey(t)))+line("@revoked *", newKey(t))); err == nil {
+		t.Error("a revocation that was appended to an unfinished line is skipped")
 	}
 	if _, err := trust.Read(filepath.Join(t.TempDir(), "missing")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a missing file: got %v, want ErrNotExist", err)

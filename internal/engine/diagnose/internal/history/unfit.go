@@ -59,7 +59,7 @@ func checkRestoredBeside(v view.Cluster, m view.Member) view.StartBlocker {
 }
 
 // checkBinaryTooNew checks whether a member's etcd binary is too new for its data. That is so if it skips a minor
-// version and has crashed, or if it is 3.7 with the WAL of 3.4, whose v2 requests it cannot read.
+// version and has crashed, or if it is 3.7 with the WAL of 3.4. Early releases exit on its v2 requests, and later ones drop them.
 // While a quorum serves, nothing is reported, because the binary must be changed instead.
 func checkBinaryTooNew(v view.Cluster, m view.Member) view.StartBlocker {
 	dataVersion, binaryVersion := m.Facts.Disk.Value.DB.Value.ClusterVersion, m.Facts.Process.Value.Version
