@@ -96,6 +96,14 @@ func TestMinorReleaseGoesBackWithItsData(t *testing.T) {
 	}
 }
 
+func TestDowngradeLeavesAHostWithoutEdits(t *testing.T) {
+	w, c := upgraded("1.31.5")
+	c.Setups[1].Edits = nil
+	if steps := stepsInOrder(mustBuild(t, w, c)); strings.Contains(steps, "downgrade-files@hm2") || !strings.Contains(steps, "downgrade-files@hm1") {
+		t.Errorf("got %s, want hm1 changed and hm2 left", steps)
+	}
+}
+
 func TestEarlierImagesComeFirst(t *testing.T) {
 	for version, first := range map[string]plan.StepID{"1.31.5": "downgrade-files@hm1", "1.32.3": "fence-component@kube-apiserver.hm3"} {
 		w, c := upgraded(version)

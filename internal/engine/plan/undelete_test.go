@@ -22,6 +22,15 @@ func TestUndeleteListsOmittedObjects(t *testing.T) {
 	}
 }
 
+func TestOnlyAReplacementWarnsOfItsSource(t *testing.T) {
+	for mode, want := range map[worklist.Mode]bool{"": false, worklist.Replacement: true} {
+		p, err := plan.Undelete(stories.Serving().Facts.Config, "hm1", plan.ObjectRestore{Objects: []worklist.Item{{}}, Mode: mode}, "c")
+		if got := strings.Contains(fmt.Sprint(p.Warnings), "that the source is gone"); err != nil || got != want {
+			t.Errorf("mode %q: got the warnings %v (%v), want that one: %t", mode, p.Warnings, err, want)
+		}
+	}
+}
+
 func TestPauseOutlastsOnlyAPartialUndelete(t *testing.T) {
 	for _, c := range []struct{ paused, omitted int }{{0, 0}, {0, 1}, {1, 0}, {1, 1}} {
 		r := plan.ObjectRestore{Objects: []worklist.Item{{}}, Paused: c.paused, Omitted: make([]string, c.omitted)}
