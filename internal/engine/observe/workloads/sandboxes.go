@@ -69,7 +69,8 @@ func NodeFailure(attempts []cluster.SandboxFailure, pods []corev1.Pod, now time.
 		}
 	}
 	failures = slices.DeleteFunc(failures, func(f cluster.SandboxFailure) bool {
-		return len(owners) < 2 && !logscan.IsPodNetworkFailure(f.Error) && !strings.HasPrefix(f.Pod, "kube-system/")
+		allPodsNeedIt := logscan.IsPodNetworkFailure(f.Error) || logscan.MissingSandboxImage(f.Error) != ""
+		return len(owners) < 2 && !allPodsNeedIt && !strings.HasPrefix(f.Pod, "kube-system/")
 	})
 	slices.SortStableFunc(failures, func(a, b cluster.SandboxFailure) int { return b.Attempts - a.Attempts })
 	return failures[:min(len(failures), 1)]
