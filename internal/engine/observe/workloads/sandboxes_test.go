@@ -15,6 +15,7 @@ func TestOnlyANodesOwnSandboxFailureCounts(t *testing.T) {
 	const (
 		network = `rpc error: code = Unknown desc = failed to setup network for sandbox "x": plugin type="bridge" failed (add): no free address`
 		multus  = `failed to setup network for sandbox "x": cannot find a network-attachment-definition (storage)`
+		pause   = `failed to pull image "registry.test/pause:0.1": not found`
 		memory  = `runc create failed: container init was OOM-killed (memory limit too low?)`
 	)
 	now := time.Now()
@@ -56,6 +57,7 @@ func TestOnlyANodesOwnSandboxFailureCounts(t *testing.T) {
 		"an application's own network":      {failing(multus, 3, 0, "shop/web-1", "shop/web-2"), []corev1.Pod{web1, web2}, 0},
 		"a pod with a second network":       {failing(network, 3, 0, "shop/web-1"), []corev1.Pod{twoNetworks}, 0},
 		"an application's own limit":        {failing(memory, 3, 0, "shop/web-1", "shop/web-2"), []corev1.Pod{web1, web2}, 0},
+		"the sandbox image is missing":      {failing(pause, 3, 0, "shop/web-1"), []corev1.Pod{web1}, 3},
 		"two applications":                  {failing(memory, 3, 0, "shop/web-1", "shop/db-1"), []corev1.Pod{web1, db}, 3},
 		"a system pod on the host":          {failing(memory, 3, 0, "kube-system/proxy-1"), []corev1.Pod{proxy}, 3},
 		"it runs now":                       {failing(memory, 3, 0, "kube-system/proxy-1"), []corev1.Pod{running}, 0},
