@@ -30,7 +30,7 @@ var (
 	failedPlugin        = regexp.MustCompile(`plugin type="([\w.-]+)".* failed \(add\)`)
 	missingPlugin       = regexp.MustCompile(`failed to find plugin "([\w.-]+)" in path \[(/[^\] ]+)`)
 	exhaustedRange      = regexp.MustCompile(`no IP addresses available in range set: ([\da-f.:]+)-([\da-f.:]*[\da-f])`)
-	missingSandboxImage = regexp.MustCompile(`failed to (?:get sandbox|pull) image "(\w[\w-]*[.:][\w.:-]+/[\w./-]+:[\w.-]+)"`)
+	missingSandboxImage = regexp.MustCompile(`failed to (?:get sandbox|pull) image "([^"]+)"`)
 	lostSnapshot        = regexp.MustCompile(`(?:parent snapshot|missing parent|snapshot \S+ does not exist).*not found|snapshots/\d+\S*: no such file|target snapshot \S+ already exists`)
 )
 
@@ -78,7 +78,6 @@ func FailedPlugin(message string) string {
 }
 
 // MissingSandboxImage returns the image that the error of a sandbox says containerd cannot pull, or "".
-// It omits a short name and a digest.
 func MissingSandboxImage(message string) string { return firstGroup(missingSandboxImage, message) }
 
 // StaleBridge returns the bridge that still has an address from an earlier pod network, or "".

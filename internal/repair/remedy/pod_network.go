@@ -29,7 +29,7 @@ func (d *draft) correctPodNetwork(p cluster.Program) {
 	if first, last := logscan.ExhaustedRange(evidence); first.IsValid() {
 		d.releaseLeakedAddresses(p, first, last)
 	}
-	if name := logscan.MissingSandboxImage(evidence); name != "" && d.Trouble.Link == cluster.LinkPodNetwork {
+	if name := logscan.MissingSandboxImage(evidence); fullImageName.MatchString(name) && d.Trouble.Link == cluster.LinkPodNetwork {
 		d.tagSandboxImage(p, name)
 	}
 	if strings.Contains(evidence, forwarding) {
@@ -58,6 +58,9 @@ func (d *draft) linkPlugin(p cluster.Program, name, dir string) {
 	}
 	d.Manual = append(d.Manual, i18n.Textf("Install the CNI plugin %s into %s, from its package or from another node.", name, dir))
 }
+
+// fullImageName matches REGISTRY/PATH:TAG. containerd would not find a tag under a short name, and a digest cannot be assigned.
+var fullImageName = regexp.MustCompile(`^\w[\w-]*[.:][\w.:-]+/[\w./-]+:[\w.-]+$`)
 
 // tagSandboxImage gives the node's own sandbox image the name that containerd cannot pull. All its versions do the same.
 func (d *draft) tagSandboxImage(p cluster.Program, wanted string) {

@@ -58,6 +58,8 @@ func TestOnlyANodesOwnSandboxFailureCounts(t *testing.T) {
 		"a pod with a second network":       {failing(network, 3, 0, "shop/web-1"), []corev1.Pod{twoNetworks}, 0},
 		"an application's own limit":        {failing(memory, 3, 0, "shop/web-1", "shop/web-2"), []corev1.Pod{web1, web2}, 0},
 		"the sandbox image is missing":      {failing(pause, 3, 0, "shop/web-1"), []corev1.Pod{web1}, 3},
+		"it has a short name":               {failing(`failed to get sandbox image "rancher/mirrored-pause:3.6": not found`, 3, 0, "shop/web-1"), []corev1.Pod{web1}, 3},
+		"it has a digest":                   {failing(`failed to pull image "registry.test/pause@sha256:0a": not found`, 3, 0, "shop/web-1"), []corev1.Pod{web1}, 3},
 		"two applications":                  {failing(memory, 3, 0, "shop/web-1", "shop/db-1"), []corev1.Pod{web1, db}, 3},
 		"a system pod on the host":          {failing(memory, 3, 0, "kube-system/proxy-1"), []corev1.Pod{proxy}, 3},
 		"it runs now":                       {failing(memory, 3, 0, "kube-system/proxy-1"), []corev1.Pod{running}, 0},
