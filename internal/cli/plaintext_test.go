@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -90,9 +91,14 @@ func TestIntegrationFetchedBackupIsKeptOnlyForAPlan(t *testing.T) {
 			t.Fatalf("after %s: got the copies %v, want %d", after, got, want)
 		}
 	}
-	k.must(exit.Stopped, "recover", "--yes")
-	wantCopies(0, "a plan that was not approved")
+	k.must(exit.Stopped, "recover", "--yes").wantStderr(t, "for the next run")
+	wantCopies(1, "a plan that lacks only a flag")
 	removed := "snapshot:" + k.cluster.Config().Hosts[0].Name + ":" + filepath.Join(fetched, k.newestCase().Name(), id+".db")
+	k.must(exit.OK, "case", "cleanup", k.newestCase().Name(), "--yes")
+	wantCopies(0, "the cleanup that the command has printed")
+
+	k.must(exit.Stopped, "recover", "--yes", "--keep-pods")
+	wantCopies(0, "a plan that was declined")
 
 	k.must(exit.OK, "plan", "--source", removed).wantStderr(t, "fetching backup "+id)
 	saved := k.newestCase()
@@ -105,6 +111,41 @@ func TestIntegrationFetchedBackupIsKeptOnlyForAPlan(t *testing.T) {
 	k.checkLocksReleased()
 	wantCopies(1, "an approved plan was killed")
 	k.must(exit.OK, "resume", saved.Dir)
+}
+
+// TestIntegrationReplayIsReusedAfterApproval reads a plan and then approves it with a flag. The replay is
+// repeated only if its result is damaged, or the recovery point differs.
+func TestIntegrationReplayIsReusedAfterApproval(t *testing.T) {
+	for _, rebuild := range []string{"all", "one"} { // with one, the host replays the log itself
+		t.Run(rebuild, func(t *testing.T) {
+			s := newShippingFixture(newVaultFixture(t))
+			s.run(0)
+			s.waitIdle()
+			earlier := s.put("key", "earlier")
+			s.put("key", "last")
+			s.waitCurrent()
+			s.kill(0)
+			s.lose(allMembers...)
+			copies := func() []string { return glob(t, s.cluster.Config().Hosts[0].FetchedPath(), "*/*.db") }
+			wantReuse := func(want bool, code int, args ...string) {
+				t.Helper()
+				e := s.must(code, append([]string{"recover", "--rebuild", rebuild}, args...)...)
+				if got := strings.Contains(e.err, "reusing the replayed data"); got != want || len(copies()) > 1 {
+					t.Fatalf("%v: reused = %t, want %t, with the copies %v:\n%s", args, got, want, copies(), e.err)
+				}
+			}
+			wantReuse(false, exit.Stopped, "--revision", fmt.Sprint(earlier))
+			wantReuse(false, exit.Stopped)
+			wantReuse(true, exit.Stopped)
+			damaged := readBytes(t, copies()[0])
+			damaged[len(damaged)/2]++
+			check(t, os.WriteFile(copies()[0], damaged, 0o600))
+			wantReuse(false, exit.Stopped)
+			wantReuse(true, exit.OK, "--accept-loss", "unknown")
+			s.connect()
+			s.wantValue("key", "last")
+		})
+	}
 }
 
 // TestIntegrationCasesHaveNoPasswords interrupts a recovery, and ends it from what its case has stored.

@@ -29,6 +29,13 @@ import (
 // is recorded in the journal.
 type Approver func(context.Context, plan.Plan) (string, error)
 
+// MissingFlagError is the error of an Approver that cannot ask, and whose flags do not cover the plan.
+// The operator is expected to run the command again.
+type MissingFlagError struct{ Err error }
+
+func (e MissingFlagError) Error() string { return e.Err.Error() }
+func (e MissingFlagError) Unwrap() error { return e.Err }
+
 // Case describes one change to a cluster. Only Plan and Approve are required.
 type Case struct {
 	// Name is the case for which the hosts are locked. By default a new name is made.

@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
@@ -58,6 +59,7 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 	var caseDir casefile.Directory
 	var saving sync.WaitGroup
 	var journalsErr error
+	var copiedTo string
 	r.Plan = func(ctx context.Context, name string) (p plan.Plan, err error) {
 		collection := evidence.Start(ctx, fleet)
 		defer collection.Close()
@@ -69,6 +71,7 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 			return p, err
 		}
 		seen := g.observation()
+		copiedTo = seen.StagedAt
 		if r.Diagnosed != nil {
 			if err := r.Diagnosed(seen); err != nil {
 				return p, err
@@ -92,6 +95,9 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 	r.Save = func(plan.Plan) (casefile.Directory, error) { return caseDir, nil }
 	r.Progress = afterRun(r.Progress, saving.Wait)
 	result, err := w.RunCase(ctx, fleet, r.Case)
+	if _, missing := errors.AsType[MissingFlagError](err); missing && copiedTo != "" && !r.Downgrade {
+		w.keepForNextRun(ctx, fleet, result.Plan, copiedTo)
+	}
 	saving.Wait()
 	w.warnOfEvidence(caseDir, journalsErr)
 	if neverRan := result.CaseDir.Dir == ""; neverRan && caseDir.Dir != "" {
@@ -99,6 +105,13 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 	}
 	result.CaseDir = caseDir
 	return result, err
+}
+
+// keepForNextRun keeps a plan's snapshot as a dry run does, so that the run with the missing flag need not fetch it.
+func (w *Workflow) keepForNextRun(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, snapshot string) {
+	if keepFetched(ctx, fleet, p.Case, p, true) == nil {
+		w.Progress.Print("keeping %s for the next run; `salvor case cleanup %s` deletes it", snapshot, p.Case)
+	}
 }
 
 // afterRun returns a Case.Progress that also calls f when the run ends. progress may be nil.

@@ -117,11 +117,19 @@ func (g *gathering) copyReplayed(ctx context.Context, to cluster.Host, v *backup
 	if b := g.fleet.Config.Backup; b != nil {
 		dir = backup.Expand(b.Scratch)
 	}
-	img, done, err := fetch.ReplayLog(ctx, g.w.Progress, log, point, dir, g.fetchOn(to, v))
+	var input replayInput // of the last attempt, which is the one that succeeds
+	img, done, err := fetch.ReplayLog(ctx, g.w.Progress, log, point, dir, func(ctx context.Context, base backup.Candidate, log replay.Log) (replay.Result, bool) {
+		input = replayInputOf(base, log)
+		if r, reused := g.reuseReplay(ctx, to, input); reused {
+			return r, true
+		}
+		return g.fetchOn(to, v)(ctx, base, log)
+	})
 	if err != nil {
 		return file, adviseReplay(err, g.Diagnosis)
 	}
 	defer done()
+	g.recordReplay(replayRecord{input, replay.Result{Report: img.Report, At: img.At}})
 	if img.Damage != nil && point.IsEnd() && g.vault != nil {
 		g.vault.endLogAt(img)
 	}

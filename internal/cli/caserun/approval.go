@@ -115,7 +115,7 @@ func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval
 		if p.RestoresCA() {
 			return "", i18n.WithHint(console.ErrDeclined, "the plan brings back a CA that was replaced: to run it without a prompt, pass --yes --restore-ca")
 		}
-		return "", i18n.WithHint(console.ErrDeclined, "%s", approvalHint(p.Loss))
+		return "", workflow.MissingFlagError{Err: i18n.WithHint(console.ErrDeclined, "%s", approvalHint(p.Loss))}
 	}
 	for _, c := range confirmations(p) {
 		if err := ui.Confirm(ctx, c.want, c.question); err != nil {
