@@ -12,6 +12,9 @@ BIN       = bin/salvor
 ARCHS    ?= amd64 arm64
 # Functions are aligned as a C compiler does it, which saves 0.8 MB on amd64.
 LDFLAGS   = -s -w -funcalign=16 -X main.version=$(VERSION)
+# These packages mostly wait for hosts and servers. Compiled without inlining, they make the binary 5 MiB smaller.
+COLD_PKGS = k8s.io/... github.com/aws/... ./internal/base/cluster $(patsubst %,./internal/%/...,cli config daemon demo engine repair web workflow)
+GCFLAGS   = $(foreach p,$(COLD_PKGS),-gcflags=$(p)=-l)
 
 # The linter is built outside the tree, once for each combination of its version and the Go version.
 CACHE       = $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/salvor/tools
@@ -56,7 +59,7 @@ bin/salvor-linux-%: build
 
 .PHONY: build
 build: ## Build bin/salvor, a static and reproducible binary
-	$(GO) build -buildvcs=false -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/salvor
+	$(GO) build -buildvcs=false $(GCFLAGS) -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/salvor
 
 .PHONY: translations
 translations: ## List the messages that lack a Chinese translation

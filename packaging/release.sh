@@ -23,7 +23,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 # The binary is copied to every host during an outage, so its size matters.
-limit=$((86 << 20))
+limit=$((82 << 20))
 
 pack() { tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -c "$@"; }
 
