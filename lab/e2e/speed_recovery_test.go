@@ -6,9 +6,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/proc"
@@ -40,17 +42,33 @@ func (s *speedRun) loseTwoDisks(work, onSurvivor string) float64 {
 	s.awaitControlPlane()
 	s.init()
 	planes := s.lab.ControlPlanes()
-	var salvor, script []float64
+	var salvor []recoveryTimes
+	var script []float64
 	for range runs() {
 		s.removeLeftovers()
 		s.awaitControlPlane()
 		writes := s.lastWrites()
 		s.must(s.sshAll(planes[:1], onSurvivor))
-		salvor = append(salvor, s.timeSalvor(work, planes[1:], writes).firstWrite)
+		s.loseDisks(planes[1:])
+		salvor = append(salvor, s.timeSalvor(work, writes))
 		script = append(script, s.timeScript(planes[1:], s.scriptFromSurvivor))
 	}
-	s.compareWithScript(work, median(salvor), 2, median(script))
-	return median(salvor)
+	goal := 2.0
+	if strings.HasPrefix(s.lab.Kubernetes, "1.31") { // its kubelets make the script wait for the load balancer
+		goal = 3
+	}
+	return s.addRecoveries(work, salvor, goal, script)
+}
+
+// addRecoveries reports the medians of several runs, and returns Salvor's time to the first write.
+func (s *speedRun) addRecoveries(work string, salvor []recoveryTimes, goal float64, script []float64) float64 {
+	var firstWrite, rest []float64
+	for _, r := range salvor {
+		firstWrite, rest = append(firstWrite, r.firstWrite), append(rest, r.verdict-r.firstWrite)
+	}
+	s.compareWithScript(work, median(firstWrite), goal, median(script))
+	s.report.addRatio(work+": from the first write until verified", median(rest), 1, "the time to the first write", median(firstWrite))
+	return median(firstWrite)
 }
 
 // measureManifest adds an unknown flag to every API server. The baseline is an operator who knows the cause and has a copy.
@@ -86,7 +104,9 @@ func (s *speedRun) measureLarge() {
 	s.useLargeLab()
 	s.init()
 	lost := s.lab.ControlPlanes()[1:]
-	r := s.timeSalvor(work, lost, s.lastWrites())
+	writes := s.lastWrites()
+	s.loseDisks(lost)
+	r := s.timeSalvor(work, writes)
 	s.addCounts(work, r)
 	baselines := fmt.Sprintf("floor %.2f s, copy %.2f s (over SSH %.2f s)", s.large.floor, s.large.localCopy, s.large.sshCopy)
 	s.report.addBudget(work+": first write", "at most the floor + 2 copies", baselines, r.firstWrite, s.large.floor+2*s.large.localCopy)
@@ -104,22 +124,33 @@ func (s *speedRun) measureS3() {
 	download := s.publishSnapshot(lost)
 	s.must(s.sshAll(lost, "systemctl stop salvor-agent"))
 	alone := timed(func() { s.must(s.sshAll(lost[:1], download+" >/root/db; rm /root/db")) })
-	var salvor, script []float64
+	var salvor []recoveryTimes
+	var script []float64
 	for i := range runs() {
 		if i > 0 {
 			s.removeLeftovers()
 			s.awaitControlPlane()
 		}
-		r := s.timeSalvor(work, lost, writes)
+		s.loseDisks(lost)
+		salvor = append(salvor, s.timeSalvor(work, writes))
 		if i == 0 {
-			s.addCounts(work, r)
+			s.addCounts(work, salvor[0])
 		}
-		salvor = append(salvor, r.firstWrite)
 		script = append(script, s.timeScript(lost, func() error { return s.scriptFromS3(download) }))
 	}
+	firstWrite := s.addRecoveries(work, salvor, 2.5, script)
 	baselines := fmt.Sprintf("download %.2f s, floor %.2f s", alone, s.large.floor)
-	s.report.addBudget(work+": first write", "at most 1.5 × (download + floor)", baselines, median(salvor), 1.5*(alone+s.large.floor))
-	s.compareWithScript(work, median(salvor), 1, median(script))
+	s.report.addBudget(work+": first write", "at most 1.5 × (download + floor)", baselines, firstWrite, 1.5*(alone+s.large.floor))
+	s.timeApproval(work, lost, writes, firstWrite)
+}
+
+// timeApproval reads the plan first, and then approves it with a flag. atOnce is the time without that first run.
+func (s *speedRun) timeApproval(work string, lost []machine.Machine, writes *ledger, atOnce float64) {
+	s.removeLeftovers()
+	s.awaitControlPlane()
+	s.loseDisks(lost)
+	s.expect(exit.Stopped, "recover", "--accept-loss")
+	s.report.addRatio(work+": first write after reading the plan", s.timeSalvor(work+", after reading the plan", writes).firstWrite, 1, "the time without that", atOnce)
 }
 
 // publishSnapshot puts a zstd snapshot into the bucket, and returns a command with which the machines print its content.
@@ -143,10 +174,9 @@ type recoveryTimes struct {
 	written, relayed float64
 }
 
-// timeSalvor destroys data dirs, times `salvor recover` and reports its profile. It fails unless
-// the recovery is verified and has kept the writes.
-func (s *speedRun) timeSalvor(work string, lost []machine.Machine, writes *ledger) recoveryTimes {
-	s.loseDisks(lost)
+// timeSalvor times `salvor recover` and reports its profile. It fails unless the recovery is verified
+// and has kept the writes.
+func (s *speedRun) timeSalvor(work string, writes *ledger) recoveryTimes {
 	r := recoveryTimes{written: -s.diskWrites()}
 	outage, failure := s.timeOutage("salvor", func() (err error) {
 		r.relayed, err = s.countReads("recover", "--yes", "--accept-loss", "unknown")

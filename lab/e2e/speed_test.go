@@ -21,6 +21,7 @@ var speedRows = []struct {
 	{"small", (*speedRun).measureSmall},
 	{"stopped", (*speedRun).measureStopped},
 	{"manifest", (*speedRun).measureManifest},
+	{"canary", (*speedRun).measureCanary},
 	{"agent", (*speedRun).measureAgent},
 	{"large", (*speedRun).measureLarge},
 	{"protect", (*speedRun).measureProtect},
