@@ -356,11 +356,11 @@ func (b *liveRepair) replace(m cluster.Member, needs []StepID) []StepID {
 }
 
 // setAside moves a member's directories aside, so that it can join with none.
-func (b *builder) setAside(m cluster.Member, after StepID) []StepID {
+func (b *builder) setAside(m cluster.Member, after ...StepID) []StepID {
 	data, wal := b.dirSwaps(m)
-	steps := []StepID{b.add(m.Host, m.Name, action.SetAside{From: data.live, To: data.aside}, after)}
+	steps := []StepID{b.add(m.Host, m.Name, action.SetAside{From: data.live, To: data.aside}, after...)}
 	if wal != nil {
-		steps = append(steps, b.add(m.Host, m.Name+"-wal", action.SetAside{From: wal.live, To: wal.aside}, after))
+		steps = append(steps, b.add(m.Host, m.Name+"-wal", action.SetAside{From: wal.live, To: wal.aside}, after...))
 	}
 	return steps
 }

@@ -43,7 +43,7 @@ func (b rebuilder) rebuild() error {
 	b.recordPods()
 	readdressed := b.readdressAll(stops)
 	if servesFirst {
-		b.serveFirst(first, members, slices.Concat(stops, readdressed), corrected)
+		b.serveFirst(first, members, image, slices.Concat(stops, readdressed), corrected)
 		return nil
 	}
 	builds := b.buildAll(members, image, stops)

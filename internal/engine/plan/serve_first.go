@@ -6,6 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/action"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
@@ -90,14 +91,20 @@ func (b rebuilder) sourceDBIsIntact(owner cluster.Member) bool {
 }
 
 // serveFirst builds and checks one member, starts an API server on it, and joins the others in turn.
-func (b rebuilder) serveFirst(first cluster.Member, members []cluster.Member, stops, corrected []StepID) {
+// imageChecked is the step that checks a snapshot, or "" for another source.
+func (b rebuilder) serveFirst(first cluster.Member, members []cluster.Member, imageChecked StepID, stops, corrected []StepID) {
 	others := slices.DeleteFunc(slices.Clone(members), func(m cluster.Member) bool { return m.Name == first.Name })
 	build := b.seedAction(first)
-	built := b.add(first.Host, first.Name, build, stops...)
+	buildNeeds := stops
+	if imageChecked != "" && b.plan.Scenario == diagnose.AllLost { // no process has data that the build could disturb
+		buildNeeds = []StepID{imageChecked}
+	}
+	built := b.add(first.Host, first.Name, build, buildNeeds...)
+	movable := append(slices.Clone(stops), built)
 	b.plan.Expect.BuiltBy, b.seedHost = built, first.Host
-	placed := slices.Concat(corrected, b.swap(first, []StepID{built}))
+	placed := slices.Concat(corrected, b.swap(first, movable))
 	for _, m := range others { // now, so that a reboot cannot bring the old cluster back beside the new one
-		placed = append(placed, b.setAside(m, built)...)
+		placed = append(placed, b.setAside(m, movable...)...)
 	}
 	placed = append(placed, b.restartMemberKubelets(members, stops)...)
 	started := b.add(first.Host, first.Name, b.startAction(first, cluster.InitialCluster(members)), placed...)

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
@@ -110,6 +111,27 @@ func TestAllMembersAreBuiltIfOneCannotJoin(t *testing.T) {
 		w.Member(member).Start.Value.Refuses, c.Rebuild = "its script sets ETCD_INITIAL_CLUSTER", plan.RebuildOne
 		if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), c); err != nil || p.ServesFirst() != servesFirst {
 			t.Errorf("%s cannot join: got %s, %v; want to serve first: %t", member, stepsInOrder(p), err, servesFirst)
+		}
+	}
+}
+
+func TestSeedIsBuiltDuringTheStopOnlyIfAllDataIsLost(t *testing.T) {
+	for waits, w := range map[bool]*stories.World{false: stories.Serving().Gone("m1", "m2", "m3").Snapshot(70), true: stories.Serving().Snapshot(70)} {
+		w, c := kubeadm(w), choices()
+		d := diagnose.Diagnose(w.Facts)
+		snapshot := slices.IndexFunc(d.Candidates, func(c selection.Candidate) bool { return c.Kind == selection.FromSnapshot })
+		c.Rebuild, c.Source, c.Rewind = plan.RebuildOne, d.Candidates[snapshot].ID, waits
+		p, err := plan.Build(w.Facts, d, c)
+		if err != nil || !p.ServesFirst() {
+			t.Fatalf("got %s, %v", stepsInOrder(p), err)
+		}
+		if got := comesAfter(p, p.Expect.BuiltBy, "stop-member@m2"); got != waits {
+			t.Errorf("%s: the build waits for the stop = %t, want %t", p.Scenario, got, waits)
+		}
+		for _, member := range []plan.StepID{"m1", "m2", "m3"} {
+			if aside := "set-aside@" + member; !comesAfter(p, aside, "stop-member@m2") || !comesAfter(p, aside, p.Expect.BuiltBy) {
+				t.Errorf("%s: %s does not wait for both the stop and the build", p.Scenario, aside)
+			}
 		}
 	}
 }
