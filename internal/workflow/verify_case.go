@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -49,11 +50,8 @@ func VerifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 	for timeoutStart := begin; ; { // the timeout restarts while only the pods check fails, or a member is busy
 		// Decided before the attempt, so that a first attempt that outlasts the timeout is still retried.
 		isLast := time.Since(timeoutStart) >= timeout
-		if p.Task.IsIncident() { // any other task is verified by its own steps
-			s.Facts = fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone) // Verify requests the hashes itself
-		}
-		v := verify.Verify(ctx, s, time.Now())
-		v.At = time.Now() // the checks count towards the recovery time
+		var v casefile.Verdict
+		s.Facts, v = verifyOnce(ctx, s)
 		watched := s.AwaitPods > 0
 		s.LastAttempt, s.AwaitPods = v, 0
 		if timeout == SettleTimeout && FailsOnly(v, "pods", "pod-links") && time.Since(begin) < podsSettle {
@@ -68,6 +66,21 @@ func VerifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 		}
 		_ = wait.Sleep(ctx, verifyRetryPause) // the next attempt reports that ctx has ended
 	}
+}
+
+// verifyOnce observes the cluster and runs the checks. Its trace has the first check that has not passed.
+func verifyOnce(ctx context.Context, s verify.Subject) (cluster.Facts, casefile.Verdict) {
+	var blocked error
+	defer logging.Trace(ctx, "verification")(&blocked)
+	if s.Plan.Task.IsIncident() { // any other task is verified by its own steps
+		s.Facts = s.Fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone) // Verify requests the hashes itself
+	}
+	v := verify.Verify(ctx, s, time.Now())
+	v.At = time.Now() // the checks count towards the recovery time
+	if i := slices.IndexFunc(v.Checks, casefile.Check.Blocks); i >= 0 {
+		blocked = v.Checks[i].Text.Err()
+	}
+	return s.Facts, v
 }
 
 // anySilent reports whether the request to a member timed out, although it was not seen to be stopped.
@@ -133,7 +146,7 @@ func skippedOptionalSteps(v casefile.Verdict) bool {
 // FailsOnly reports whether every check passed, apart from the named ones.
 func FailsOnly(v casefile.Verdict, names ...string) bool {
 	for _, c := range v.Checks {
-		if c.Result != casefile.Passed && c.Result != casefile.NotApplicable && !slices.Contains(names, c.Name) {
+		if c.Blocks() && !slices.Contains(names, c.Name) {
 			return false
 		}
 	}

@@ -30,7 +30,7 @@ func Each() []Action {
 		PutFiles{}, TakeFilesBack{}, StopKubelet{}, StartKubelet{},
 		RenewCertificates{}, IssueCertificates{}, ReturnCertificates{}, AwaitCertificates{}, RestartComponent{},
 		SetCertificatesAside{}, PutCertificatesBack{}, RenewServingSecret{},
-		DisableComponent{}, EnableComponent{}, RestartKubelet{}, AwaitAPI{}, AwaitNodes{}, AwaitBalancer{},
+		DisableComponent{}, EnableComponent{}, RestartKubelet{}, AwaitAPI{}, ReleaseLeases{}, AwaitNodes{}, AwaitBalancer{},
 		MakeObjects{}, TakeObjectsBack{}, MakeListedObjects{}, RemoveListedObjects{}, EditObjects{}, AwaitField{}, CreateVolume{},
 		RebindClaims{}, AwaitWorkloads{},
 		AwaitQuarantine{}, RecordPods{}, StartCanary{}, WalkCanary{}, EndCanary{}, AwaitNotReady{}, RunHook{}, ProveIdle{}, ReleaseNode{},

@@ -75,3 +75,6 @@ const UntestedNetwork = "untested-network"
 
 // UntestedDNS is the name of the check that says that network policies have kept Salvor from testing DNS.
 const UntestedDNS = "untested-dns"
+
+// Blocks reports whether a check keeps its verdict from passing, because it failed or has an unknown result.
+func (c Check) Blocks() bool { return c.Result != Passed && c.Result != NotApplicable }

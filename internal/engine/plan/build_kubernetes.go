@@ -154,10 +154,11 @@ func (b *builder) enableRest(apis []cluster.Node, first, quarantined StepID, wit
 		up := b.enableAPIServer(n, first)
 		last = append(last, b.awaitQuarantine(n.Host, b.addOptional(n.Host, n.Host, action.AwaitAPI{}, b.renewStaleSecret(n.Host, up))))
 	}
+	released := b.releaseLeases(apis[0], quarantined)
 	for _, n := range b.reachableNodes() {
 		for _, r := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {
 			if hasComponent(n, r) {
-				last = append(last, b.addOptional(n.Host, string(r)+"."+n.Host, action.EnableComponent{Role: r}, quarantined))
+				last = append(last, b.addOptional(n.Host, string(r)+"."+n.Host, action.EnableComponent{Role: r}, released))
 			}
 		}
 	}
@@ -174,6 +175,21 @@ func (b *builder) enableRest(apis []cluster.Node, first, quarantined StepID, wit
 		}
 		b.restartLateWorkers(apis[0].Host, "-pods", nodesReady)
 	}
+}
+
+// releaseLeases lets the controllers of a rebuilt cluster lead at once. It returns that step, or ready if
+// there is none. Old data needs none, because its edits remove the leases.
+func (b *builder) releaseLeases(through cluster.Node, ready StepID) StepID {
+	var a action.ReleaseLeases
+	for _, n := range b.reachableNodes() {
+		if h, _ := b.facts.Host(n.Host); hasComponent(n, cluster.RoleControllerManager) && hasComponent(n, cluster.RoleScheduler) {
+			a.Hostnames = append(a.Hostnames, h.Reached.Value.Hostname)
+		}
+	}
+	if b.plan.Expect.BuiltBy == "" || b.plan.RestoresOldData() || len(a.Hostnames) == 0 || !through.HasAPIAccess() {
+		return ready
+	}
+	return b.addOptional(through.Host, through.Host, a, ready)
 }
 
 // restartLateWorkers adds a step for Choices.LateWorkers, if there are any. The one with a suffix is the second restart.

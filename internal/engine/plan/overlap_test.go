@@ -82,3 +82,18 @@ func TestCheckLimitsWhatStartsBeforeEtcdIsVerified(t *testing.T) {
 		}
 	}
 }
+
+func TestLeasesAreReleasedBetweenTheFirstAPIServerAndTheControllers(t *testing.T) {
+	const release = "release-leases@hm3"
+	p := kubePlan(t, onlyM3Survives())
+	if !comesAfter(p, release, "await-api@hm3") || !comesAfter(p, "release-component@kube-scheduler.hm1", release) {
+		t.Errorf("%s is missing, or in the wrong place", release)
+	}
+	s, _ := p.Step(release)
+	if a, _ := s.Action.(action.ReleaseLeases); len(a.Hostnames) != 3 {
+		t.Errorf("got the holders %q, want the three hosts whose controllers are disabled", a.Hostnames)
+	}
+	if kubePlan(t, kubeadm(stories.Serving().Gone("m1"))).HasStep(action.KindReleaseLeases) {
+		t.Error("the leases of running controllers are released")
+	}
+}

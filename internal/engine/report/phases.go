@@ -55,11 +55,11 @@ func hostsOf(s plan.Step) []string {
 	return []string{s.Host}
 }
 
-// concludesPhase reports whether an action only checks or records the result of the steps before it.
+// concludesPhase reports whether an action only checks, records or completes the steps before it.
 func concludesPhase(a action.Action) bool {
 	return slices.Contains([]action.Kind{action.KindAwaitQuorum, action.KindCheckHash, action.KindCanary, action.KindAwaitAPI,
 		action.KindAwaitQuarantine, action.KindAwaitBalancer, action.KindAwaitCertificates, action.KindAwaitField,
-		action.KindAwaitProgram, action.KindAwaitNodes, action.KindAwaitPods, action.KindRecordPods}, a.Kind())
+		action.KindAwaitProgram, action.KindAwaitNodes, action.KindAwaitPods, action.KindRecordPods, action.KindReleaseLeases}, a.Kind())
 }
 
 // phaseTitles returns the title of each step's phase.

@@ -116,6 +116,10 @@ func (r *Runner) do(ctx context.Context, s plan.Step) (json.RawMessage, error) {
 	if a, ok := s.Action.(action.RestartWorkers); ok {
 		return r.restartWorkers(ctx, a)
 	}
+	if a, ok := s.Action.(action.AwaitNodes); ok {
+		a.KubeletStarts = r.kubeletStarts()
+		s.Action = a
+	}
 	h, err := r.Fleet.Host(s.Host)
 	if err != nil {
 		return nil, err

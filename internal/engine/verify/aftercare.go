@@ -82,7 +82,7 @@ func (v verifier) hooks(context.Context) casefile.Check {
 // be slow.
 func (v verifier) applications(ctx context.Context, found []casefile.Check) []casefile.Check {
 	const name = string(plan.CheckApplications)
-	if slices.ContainsFunc(found, blocksVerdict) {
+	if slices.ContainsFunc(found, casefile.Check.Blocks) {
 		return []casefile.Check{skipped(name, "verify.applications-later",
 			"Skipped because other checks fail. Run `salvor workloads apps` to check applications.")}
 	}

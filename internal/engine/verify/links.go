@@ -148,9 +148,11 @@ func (v verifier) isFinal(host string, l chain.Link) bool {
 	return l.InAPI && l.Name != cluster.LinkEndpoint && !l.Name.IsForPods() || needsChange || keepsExiting
 }
 
+// renewDeadline is how long a leader keeps working without renewing its lease.
+const renewDeadline = 10 * time.Second
+
 // leaseFromBefore returns a controller whose lease is not abandoned yet, but was not renewed lately either.
 func (v verifier) leaseFromBefore() string {
-	const renewDeadline = 10 * time.Second
 	for _, h := range v.Facts.Hosts {
 		o := h.Node.Objects.Value
 		for _, l := range o.Leases.Value {

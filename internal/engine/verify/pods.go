@@ -1,13 +1,21 @@
 package verify
 
 import (
+	"maps"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 )
 
 // podsCheck checks that the pods that were ready before the recovery are ready again. Pods that were
 // already broken do not count. If there is no result, the API server checks have failed too.
-func podsCheck(all []apiResult) casefile.Check {
+//
+// A static pod that has passed its probes counts as ready before its kubelet says so, but only once the
+// controllers lead, because they pass their probes while they still wait for a lease.
+func podsCheck(all []apiResult, controllersLead bool) casefile.Check {
 	if len(all) == 0 || !all[0].Pods.OK {
 		why := noAPIServerQueried
 		if len(all) > 0 {
@@ -19,6 +27,13 @@ func podsCheck(all []apiResult) casefile.Check {
 		return unknown("pods", why)
 	}
 	p := all[0].Pods.Value
+	for _, id := range slices.Sorted(maps.Keys(p.Unprobed)) {
+		if controllersLead && slices.ContainsFunc(all, func(r apiResult) bool { return slices.Contains(r.Probed, id) }) {
+			p.Ready++
+		} else {
+			p.Missing = append(p.Missing, p.Unprobed[id])
+		}
+	}
 	switch {
 	case len(p.HeldUp) > 0:
 		return failed("pods", "verify.pods-held-up",
@@ -33,6 +48,17 @@ func podsCheck(all []apiResult) casefile.Check {
 			p.Ready, shortList(p.Before))
 	}
 	return passed("pods", "verify.pods", "All pods that were ready before are ready again: %d.", p.Ready)
+}
+
+// controllersLead reports whether a host has seen that every leader's lease was renewed lately.
+func (v verifier) controllersLead() bool {
+	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool {
+		o := h.Node.Objects.Value
+		idle := func(l cluster.LeaseState) bool {
+			return l.Holder == "" || chain.LeaseAge(o, l, v.Facts.Hosts) > renewDeadline
+		}
+		return len(o.Leases.Value) > 0 && !slices.ContainsFunc(o.Leases.Value, idle)
+	})
 }
 
 // shortList joins items, truncating a long list.

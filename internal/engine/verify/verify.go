@@ -115,7 +115,7 @@ func Verify(ctx context.Context, s Subject, now time.Time) casefile.Verdict {
 			out.Checks[i].Text = rules.ServerVariant(c.Text)
 		}
 	}
-	out.Passed = len(out.Checks) > 0 && !slices.ContainsFunc(out.Checks, blocksVerdict)
+	out.Passed = len(out.Checks) > 0 && !slices.ContainsFunc(out.Checks, casefile.Check.Blocks)
 	return out
 }
 
@@ -131,11 +131,6 @@ func about(subject string, why any) i18n.Text {
 		return i18n.ErrorText(rpc.WithHost(subject, err))
 	}
 	return i18n.Textf("%s: %v", subject, why)
-}
-
-// blocksVerdict reports whether a check failed or has an unknown result.
-func blocksVerdict(c casefile.Check) bool {
-	return c.Result != casefile.Passed && c.Result != casefile.NotApplicable
 }
 
 func passed(name, id, format string, args ...any) casefile.Check {

@@ -131,10 +131,15 @@ func (c *Client) Canary(ctx context.Context, name, value string) error {
 	return nil
 }
 
+// ElectionLeasePath returns the path of a control plane component's leader election Lease.
+func ElectionLeasePath(name string) string {
+	return "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/" + url.PathEscape(name)
+}
+
 // ElectionLease returns the leader election Lease of a control plane component, or false if there
 // is none.
 func (c *Client) ElectionLease(ctx context.Context, name string) (typed.Lease, bool, error) {
 	var l coordinationv1.Lease
-	found, err := c.find(ctx, "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/"+url.PathEscape(name), &l)
+	found, err := c.find(ctx, ElectionLeasePath(name), &l)
 	return typed.LeaseOf(&l), found, err
 }

@@ -14,6 +14,8 @@ type Pod struct {
 	// Ready is the Ready condition, which Services and controllers use. ContainersReady is the
 	// kubelet's own view: all containers are ready and all readiness gates are satisfied.
 	Ready, ContainersReady bool
+	// AwaitsProbes is true for a static pod on the host's network whose containers all run, but are not all ready.
+	AwaitsProbes bool
 	// Changed is the last transition time of the Ready condition.
 	Changed time.Time
 	// Why is the most specific reason that the Pod reports for not being ready.
@@ -43,7 +45,11 @@ func PodOf(o *corev1.Pod) (p Pod, ok bool) {
 	for _, g := range o.Spec.ReadinessGates {
 		p.ContainersReady = p.ContainersReady && conditionTrue[g.ConditionType]
 	}
+	_, static := o.Annotations[corev1.MirrorPodAnnotationKey]
+	p.AwaitsProbes = static && o.Spec.HostNetwork && !conditionTrue[corev1.ContainersReady] && len(o.Spec.ReadinessGates) == 0 &&
+		len(o.Status.ContainerStatuses) == len(o.Spec.Containers)
 	for _, s := range o.Status.ContainerStatuses {
+		p.AwaitsProbes = p.AwaitsProbes && s.State.Running != nil
 		if w := s.State.Waiting; w != nil && w.Reason != "" {
 			p.Why = w.Reason
 		}

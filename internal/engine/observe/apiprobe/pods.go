@@ -18,6 +18,8 @@ type Pods struct {
 	// Missing lists the other pods that were ready and no longer are, each with the reason.
 	HeldUp  []string `json:"heldUp,omitempty"`
 	Missing []string `json:"missing,omitempty"`
+	// Unprobed has the pods that would be in Missing, but may only await their kubelet's probes. It is keyed by their IDs.
+	Unprobed map[string]string `json:"unprobed,omitempty"`
 	// Before lists pods that are not ready and were not ready before either.
 	Before []string `json:"before,omitempty"`
 }
@@ -40,7 +42,9 @@ func checkPods(ctx context.Context, c *client.Client, wasReady map[string]bool, 
 	if err != nil {
 		return Pods{}, err
 	}
-	isPending := func(p typed.Pod) bool { return up[p.Node] && !p.Ready && readyBefore(p, wasReady, r.Before) }
+	isPending := func(p typed.Pod) bool {
+		return up[p.Node] && !p.Ready && !p.AwaitsProbes && readyBefore(p, wasReady, r.Before)
+	}
 	if r.AwaitPods > 0 && slices.ContainsFunc(list, isPending) {
 		watching, cancel := context.WithTimeout(ctx, r.AwaitPods)
 		defer cancel()
@@ -66,9 +70,16 @@ func comparePods(list []typed.Pod, wasReady map[string]bool, began time.Time) Po
 			out.Before = append(out.Before, p.ID())
 		case p.ContainersReady:
 			out.HeldUp = append(out.HeldUp, fmt.Sprintf("%s on %s", p.ID(), p.Node))
+		case p.AwaitsProbes:
+			if out.Unprobed == nil {
+				out.Unprobed = map[string]string{}
+			}
+			out.Unprobed[p.ID()] = describe(p)
 		default:
-			out.Missing = append(out.Missing, fmt.Sprintf("%s on %s (%s)", p.ID(), p.Node, p.Why))
+			out.Missing = append(out.Missing, describe(p))
 		}
 	}
 	return out
 }
+
+func describe(p typed.Pod) string { return fmt.Sprintf("%s on %s (%s)", p.ID(), p.Node, p.Why) }

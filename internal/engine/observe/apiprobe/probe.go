@@ -51,6 +51,8 @@ type Answer struct {
 	TooOld cluster.Known[bool] `json:"tooOld"`
 	// Pods is the result of the pod check, if it was requested.
 	Pods cluster.Known[Pods] `json:"pods"`
+	// Probed lists the static pods on this host that are not marked ready yet, but have passed their probes.
+	Probed []string `json:"probed,omitempty"`
 }
 
 // Probe runs the checks against this host's own API server. It changes nothing.
@@ -76,6 +78,7 @@ func Probe(ctx context.Context, n cluster.Node, r Request) (Answer, error) {
 		}
 		a.Pods = cluster.From(checkPods(ctx, c, ready, r))
 	}
+	a.Probed = probeStaticPods(ctx, c, n.NodeName())
 	return a, nil
 }
 

@@ -128,6 +128,8 @@ func executorOf(a action.Action) (executor, error) {
 		return rebindClaims{a}, nil
 	case action.RecordPods:
 		return recordPods{a}, nil
+	case action.ReleaseLeases:
+		return releaseLeases{a}, nil
 	case action.ReleaseNode:
 		return releaseNode{a}, nil
 	case action.RemoveAgent:

@@ -87,7 +87,11 @@ func (a awaitNodes) renewedSince(begin, apiStart time.Time) func(node string) ti
 		if slices.Contains(a.RestartedEarly, node) && begin.Sub(apiStart) < leaseDuration {
 			return apiStart
 		}
-		return begin.Add(-time.Second) // the API server's time has a resolution of one second
+		now := begin.Add(-time.Second) // the API server's time has a resolution of one second
+		if started := a.KubeletStarts[node]; started.After(apiStart) && started.Before(now) && now.Sub(started) < leaseDuration {
+			return started
+		}
+		return now
 	}
 }
 

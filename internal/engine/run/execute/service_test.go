@@ -161,9 +161,9 @@ func (r realAPI) testAPIServerStart() {
 	}
 }
 
-func TestOnlyKubeletsRestartedEarlyNeedNoNewLease(t *testing.T) {
+func TestOnlyRestartedKubeletsNeedNoNewLease(t *testing.T) {
 	begin := time.Now()
-	a := action.AwaitNodes{RestartedEarly: []string{"cp"}}
+	a := action.AwaitNodes{RestartedEarly: []string{"cp"}, KubeletStarts: map[string]time.Time{"restarted": begin.Add(-6 * time.Second), "long ago": begin.Add(-time.Minute)}}
 	for _, tc := range []struct {
 		node                string
 		apiUptime, leaseAge time.Duration
@@ -175,6 +175,9 @@ func TestOnlyKubeletsRestartedEarlyNeedNoNewLease(t *testing.T) {
 		{"cp", leaseDuration, 5 * time.Second, false},
 		{"worker", 10 * time.Second, 5 * time.Second, false},
 		{"worker", 10 * time.Second, 0, true},
+		{"restarted", 10 * time.Second, 5 * time.Second, true},
+		{"restarted", 10 * time.Second, 7 * time.Second, false}, // the old kubelet has renewed it
+		{"long ago", time.Hour, 50 * time.Second, false},
 	} {
 		list := []client.Node{{Name: tc.node, Ready: true, Renewed: begin.Add(-tc.leaseAge)}}
 		got := classifyNodes(list, []string{tc.node}, awaitNodes{a}.renewedSince(begin, begin.Add(-tc.apiUptime)), begin)
