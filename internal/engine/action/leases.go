@@ -11,7 +11,7 @@ const KindReleaseLeases Kind = "release-leases"
 // ReleaseLeases ends the leadership of the controller manager and the scheduler that a rebuild has stopped,
 // through the API server on the step's host. Their successors would otherwise wait for the leases to expire.
 type ReleaseLeases struct {
-	// Hostnames are those of the hosts on which both components are disabled. No other holder's lease is touched.
+	// Hostnames are those of the hosts on which both components are disabled. Leases of other holders are not touched.
 	Hostnames []string `json:"hostnames"`
 }
 
@@ -31,4 +31,7 @@ func (ReleaseLeases) Text() i18n.Text {
 	return i18n.New("action.release-leases", "Release the leader leases of the stopped controller managers and schedulers")
 }
 
-func (a ReleaseLeases) adapt(host string, l Remaining) (Action, string) { return a, l.apiHost(host) }
+// adapt releases nothing, because a holder may still run once a host or a step is missing.
+func (ReleaseLeases) adapt(host string, l Remaining) (Action, string) {
+	return ReleaseLeases{}, l.apiHost(host)
+}

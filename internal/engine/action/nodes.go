@@ -25,8 +25,8 @@ type AwaitNodes struct {
 	// RestartedEarly are the nodes whose kubelets were restarted before the API server. Any lease
 	// that they have renewed since its start shows that they work, so the next one is not awaited.
 	RestartedEarly []string `json:"restartedEarly,omitempty"`
-	// KubeletStarts has the start of each kubelet that the plan has restarted, by node name. The run fills it in.
-	// A lease that was renewed since then shows that the new kubelet works.
+	// KubeletStarts is never stored in a plan. The run fills it with the start of each kubelet that it has restarted,
+	// by node name. A lease that was renewed since then shows that the new kubelet works.
 	KubeletStarts map[string]time.Time `json:"kubeletStarts,omitempty"`
 }
 

@@ -126,8 +126,8 @@ func (b *builder) disableLocalAPIServer(m cluster.Member, needs []StepID) []Step
 }
 
 // enableControlPlane starts the control plane again once etcd is verified. The order is: one API
-// server, which must accept a write; the other API servers and components; the kubelets; and then
-// the checks of the nodes and the load balancer. Only the first API server may start before etcd is
+// server, which must accept a write; the other API servers; the old leases and the controllers; the kubelets;
+// and then the checks of the nodes and the load balancer. Only the first API server may start before etcd is
 // verified (see startMembers).
 //
 // Every step is optional, so that one unhealthy host does not keep the others down; verification

@@ -96,7 +96,7 @@ func (b rebuilder) serveFirst(first cluster.Member, members []cluster.Member, im
 	others := slices.DeleteFunc(slices.Clone(members), func(m cluster.Member) bool { return m.Name == first.Name })
 	build := b.seedAction(first)
 	buildNeeds := stops
-	if imageChecked != "" && b.plan.Scenario == diagnose.AllLost { // no process has data that the build could disturb
+	if imageChecked != "" && b.plan.Scenario == diagnose.AllLost { // no member has usable data, and the build writes only a new directory
 		buildNeeds = []StepID{imageChecked}
 	}
 	built := b.add(first.Host, first.Name, build, buildNeeds...)

@@ -47,6 +47,10 @@ func (v verifier) api(ctx context.Context) []casefile.Check {
 	if len(nodes) > 0 { // the first one compares the pods
 		nodes[0], nodes[hasSource] = nodes[hasSource], nodes[0]
 	}
+	var probed []string
+	for _, n := range nodes {
+		probed = append(probed, n.NodeName())
+	}
 	var wg sync.WaitGroup
 	for i, n := range nodes {
 		wg.Go(func() {
@@ -55,7 +59,7 @@ func (v verifier) api(ctx context.Context) []casefile.Check {
 			if err == nil {
 				r := v.apiRequest(n.Host)
 				r.Pods = i == 0 // all API servers report the same pods
-				r.AwaitPods = v.AwaitPods
+				r.AwaitPods, r.ProbedNodes = v.AwaitPods, probed
 				all[i].Answer, err = h.ProbeAPI(ctx, v.Plan.Config, r)
 			}
 			all[i].err = err

@@ -50,14 +50,16 @@ func podsCheck(all []apiResult, controllersLead bool) casefile.Check {
 	return passed("pods", "verify.pods", "All pods that were ready before are ready again: %d.", p.Ready)
 }
 
-// controllersLead reports whether a host has seen that every leader's lease was renewed lately.
+// controllersLead reports whether a host has seen the controller manager and the scheduler renew their leases.
 func (v verifier) controllersLead() bool {
 	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool {
 		o := h.Node.Objects.Value
-		idle := func(l cluster.LeaseState) bool {
-			return l.Holder == "" || chain.LeaseAge(o, l, v.Facts.Hosts) > renewDeadline
+		leads := func(r cluster.Role) bool {
+			return slices.ContainsFunc(o.Leases.Value, func(l cluster.LeaseState) bool {
+				return l.Name == string(r) && l.Holder != "" && chain.LeaseAge(o, l, v.Facts.Hosts) <= renewDeadline
+			})
 		}
-		return len(o.Leases.Value) > 0 && !slices.ContainsFunc(o.Leases.Value, idle)
+		return leads(cluster.RoleControllerManager) && leads(cluster.RoleScheduler)
 	})
 }
 

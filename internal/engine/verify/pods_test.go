@@ -50,18 +50,19 @@ func TestStaticPodCountsOnceItPassesItsProbesAndTheControllersLead(t *testing.T)
 	const id, other = "kube-system/kube-scheduler-cp-2", "kube-system/etcd-cp-2"
 	now := time.Now()
 	leading := cluster.LeaseState{Name: "kube-scheduler", Holder: "cp-2_x", Renewed: now.Add(-renewDeadline)}
-	expired, released := leading, leading
+	expired, released, manager := leading, leading, leading
+	manager.Name = "kube-controller-manager"
 	expired.Renewed, released.Holder = leading.Renewed.Add(-time.Second), ""
 	for name, c := range map[string]struct {
 		probed string
 		leases []cluster.LeaseState
 		want   casefile.Outcome
 	}{
-		"passes":         {id, []cluster.LeaseState{leading}, casefile.Passed},
-		"another passes": {other, []cluster.LeaseState{leading}, casefile.Failed},
-		"an old lease":   {id, []cluster.LeaseState{leading, expired}, casefile.Failed},
-		"no leader":      {id, []cluster.LeaseState{released}, casefile.Failed},
-		"no lease":       {id, nil, casefile.Failed},
+		"passes":          {id, []cluster.LeaseState{manager, leading}, casefile.Passed},
+		"another passes":  {other, []cluster.LeaseState{manager, leading}, casefile.Failed},
+		"an old lease":    {id, []cluster.LeaseState{manager, expired}, casefile.Failed},
+		"no leader":       {id, []cluster.LeaseState{manager, released}, casefile.Failed},
+		"a missing lease": {id, []cluster.LeaseState{leading}, casefile.Failed},
 	} {
 		var v verifier
 		v.Facts.Hosts = []cluster.HostFacts{{Node: cluster.NodeFacts{Objects: cluster.Is(cluster.APIObjects{Leases: cluster.Is(c.leases), LeasesAt: now})}}}

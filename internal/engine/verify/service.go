@@ -150,6 +150,8 @@ func (v verifier) coveredByChecks(s plan.Step, last map[plan.StepID]casefile.Eve
 		})
 	case action.KindAwaitNodes:
 		return allPassed("nodes", "endpoints")
+	case action.KindReleaseLeases:
+		return true // they expire by themselves
 	case action.KindAwaitBalancer:
 		return allPassed("load-balancer")
 	case action.KindRestartKubelet:

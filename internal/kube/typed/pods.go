@@ -14,7 +14,8 @@ type Pod struct {
 	// Ready is the Ready condition, which Services and controllers use. ContainersReady is the
 	// kubelet's own view: all containers are ready and all readiness gates are satisfied.
 	Ready, ContainersReady bool
-	// AwaitsProbes is true for a static pod on the host's network whose containers all run, but are not all ready.
+	// AwaitsProbes is true for a static pod on the host's network whose containers all run, but are not all ready,
+	// if plain HTTP requests decide that.
 	AwaitsProbes bool
 	// Changed is the last transition time of the Ready condition.
 	Changed time.Time
@@ -47,7 +48,7 @@ func PodOf(o *corev1.Pod) (p Pod, ok bool) {
 	}
 	_, static := o.Annotations[corev1.MirrorPodAnnotationKey]
 	p.AwaitsProbes = static && o.Spec.HostNetwork && !conditionTrue[corev1.ContainersReady] && len(o.Spec.ReadinessGates) == 0 &&
-		len(o.Status.ContainerStatuses) == len(o.Spec.Containers)
+		len(o.Status.ContainerStatuses) == len(o.Spec.Containers) && hasOnlyPlainProbes(o.Spec)
 	for _, s := range o.Status.ContainerStatuses {
 		p.AwaitsProbes = p.AwaitsProbes && s.State.Running != nil
 		if w := s.State.Waiting; w != nil && w.Reason != "" {
@@ -55,6 +56,19 @@ func PodOf(o *corev1.Pod) (p Pod, ok bool) {
 		}
 	}
 	return p, true
+}
+
+// hasOnlyPlainProbes reports whether a pod has startup or readiness probes, and each is one HTTP request without headers.
+func hasOnlyPlainProbes(spec corev1.PodSpec) (found bool) {
+	for _, c := range spec.Containers {
+		for _, p := range []*corev1.Probe{c.StartupProbe, c.ReadinessProbe} {
+			if p != nil && (p.HTTPGet == nil || p.SuccessThreshold > 1 || len(p.HTTPGet.HTTPHeaders) > 0) {
+				return false
+			}
+			found = found || p != nil
+		}
+	}
+	return found
 }
 
 // StoredPod decodes a stored Pod. ok is false if it has terminated or is being deleted.

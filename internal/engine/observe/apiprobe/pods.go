@@ -43,7 +43,8 @@ func checkPods(ctx context.Context, c *client.Client, wasReady map[string]bool, 
 		return Pods{}, err
 	}
 	isPending := func(p typed.Pod) bool {
-		return up[p.Node] && !p.Ready && !p.AwaitsProbes && readyBefore(p, wasReady, r.Before)
+		isProbed := p.AwaitsProbes && slices.Contains(r.ProbedNodes, p.Node)
+		return up[p.Node] && !p.Ready && !isProbed && readyBefore(p, wasReady, r.Before)
 	}
 	if r.AwaitPods > 0 && slices.ContainsFunc(list, isPending) {
 		watching, cancel := context.WithTimeout(ctx, r.AwaitPods)

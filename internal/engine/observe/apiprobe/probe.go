@@ -33,6 +33,8 @@ type Request struct {
 	Pods bool `json:"pods,omitempty"`
 	// AwaitPods delays the answer to a failed pod check until the pods are ready, for at most this long.
 	AwaitPods time.Duration `json:"awaitPods,omitempty"`
+	// ProbedNodes are the nodes that get this request, and so probe their own static pods. Those are not awaited.
+	ProbedNodes []string `json:"probedNodes,omitempty"`
 	// Excused lists pods that are treated as not ready before the recovery.
 	Excused []string `json:"excused,omitempty"`
 }

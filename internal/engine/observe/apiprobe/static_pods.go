@@ -23,17 +23,13 @@ import (
 const probeTimeout = 2 * time.Second
 
 // probeStaticPods returns the node's static pods that only await their kubelet's probes, and pass them now.
-// With kubeadm's settings, a kubelet first probes a control plane component 10 to 20s after its start.
+// With kubeadm's settings, a kubelet sends the first probe up to 10s after it is due.
 func probeStaticPods(ctx context.Context, c *client.Client, node string) []string {
 	ctx, cancel := context.WithTimeout(ctx, requestsTimeout)
 	defer cancel()
 	pods, _ := c.ActivePodsOn(ctx, node) // without them, only the kubelet's verdict counts
 	ids := wait.Parallel(pods, func(o corev1.Pod) string {
-		fails := func(c corev1.Container) bool {
-			return !passes(ctx, c.StartupProbe, c, o.Status.PodIP) || !passes(ctx, c.ReadinessProbe, c, o.Status.PodIP)
-		}
-		hasProbe := func(c corev1.Container) bool { return c.StartupProbe != nil || c.ReadinessProbe != nil }
-		if p, ok := typed.PodOf(&o); ok && p.AwaitsProbes && slices.ContainsFunc(o.Spec.Containers, hasProbe) && !slices.ContainsFunc(o.Spec.Containers, fails) {
+		if p, ok := typed.PodOf(&o); ok && p.AwaitsProbes && passesAll(ctx, o) {
 			return p.ID()
 		}
 		return ""
@@ -41,16 +37,27 @@ func probeStaticPods(ctx context.Context, c *client.Client, node string) []strin
 	return slices.DeleteFunc(ids, func(id string) bool { return id == "" })
 }
 
-// passes makes a probe's request as a kubelet does. It reports false for a probe that needs more than one
-// plain HTTP request, and true if there is no probe.
+// passesAll sends the startup and readiness probes of a pod that awaits them. Like a kubelet, it observes their
+// initial delay, which a program that keeps crashing does not outlast.
+func passesAll(ctx context.Context, o corev1.Pod) bool {
+	for _, c := range o.Spec.Containers {
+		i := slices.IndexFunc(o.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == c.Name })
+		if i < 0 {
+			return false
+		}
+		age := time.Since(o.Status.ContainerStatuses[i].State.Running.StartedAt.Time)
+		for _, p := range []*corev1.Probe{c.StartupProbe, c.ReadinessProbe} {
+			if p != nil && (age < time.Duration(p.InitialDelaySeconds)*time.Second || !passes(ctx, p, c, o.Status.PodIP)) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// passes makes a probe's request as a kubelet does.
 func passes(ctx context.Context, p *corev1.Probe, c corev1.Container, podIP string) bool {
-	if p == nil {
-		return true
-	}
 	get := p.HTTPGet
-	if get == nil || p.SuccessThreshold > 1 || len(get.HTTPHeaders) > 0 {
-		return false
-	}
 	ctx, cancel := context.WithTimeout(ctx, min(probeTimeout, time.Duration(max(1, p.TimeoutSeconds))*time.Second))
 	defer cancel()
 	address := net.JoinHostPort(cmp.Or(get.Host, podIP), portOf(get.Port, c))

@@ -5,12 +5,14 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-func TestPasses(t *testing.T) {
+func TestPassesAll(t *testing.T) {
 	s := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/readyz" {
 			w.WriteHeader(http.StatusInternalServerError)
@@ -23,20 +25,22 @@ func TestPasses(t *testing.T) {
 		change func(*corev1.Probe)
 		want   bool
 	}{
-		"by number":         {func(*corev1.Probe) {}, true},
-		"by name":           {func(p *corev1.Probe) { p.HTTPGet.Port = intstr.FromString("probe-port") }, true},
-		"unknown name":      {func(p *corev1.Probe) { p.HTTPGet.Port = intstr.FromString("other") }, false},
-		"failing":           {func(p *corev1.Probe) { p.HTTPGet.Path = "/livez" }, false},
-		"wrong scheme":      {func(p *corev1.Probe) { p.HTTPGet.Scheme = "" }, false},
-		"another host":      {func(p *corev1.Probe) { p.HTTPGet.Host = "127.0.0.2" }, false},
-		"several successes": {func(p *corev1.Probe) { p.SuccessThreshold = 2 }, false},
-		"headers":           {func(p *corev1.Probe) { p.HTTPGet.HTTPHeaders = []corev1.HTTPHeader{{Name: "a"}} }, false},
-		"not HTTP":          {func(p *corev1.Probe) { p.HTTPGet = nil }, false},
+		"by number":    {func(*corev1.Probe) {}, true},
+		"by name":      {func(p *corev1.Probe) { p.HTTPGet.Port = intstr.FromString("probe-port") }, true},
+		"unknown name": {func(p *corev1.Probe) { p.HTTPGet.Port = intstr.FromString("other") }, false},
+		"failing":      {func(p *corev1.Probe) { p.HTTPGet.Path = "/livez" }, false},
+		"wrong scheme": {func(p *corev1.Probe) { p.HTTPGet.Scheme = "" }, false},
+		"another host": {func(p *corev1.Probe) { p.HTTPGet.Host = "127.0.0.2" }, false},
+		"too young":    {func(p *corev1.Probe) { p.InitialDelaySeconds = 3600 }, false},
 	} {
-		p := &corev1.Probe{TimeoutSeconds: 15}
+		p := &corev1.Probe{TimeoutSeconds: 15, InitialDelaySeconds: 10}
 		p.HTTPGet = &corev1.HTTPGetAction{Scheme: corev1.URISchemeHTTPS, Port: intstr.FromInt(address.Port), Path: "readyz"}
 		c.change(p)
-		if got := passes(t.Context(), p, container, "127.0.0.1"); got != c.want {
+		container.ReadinessProbe = p
+		running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(time.Now().Add(-time.Minute))}}
+		pod := corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{container}},
+			Status: corev1.PodStatus{PodIP: "127.0.0.1", ContainerStatuses: []corev1.ContainerStatus{{State: running}}}}
+		if got := passesAll(t.Context(), pod); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}

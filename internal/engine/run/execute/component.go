@@ -139,13 +139,20 @@ func (env Env) restartKubelet(ctx context.Context, b action.Bypass) (any, error)
 	if err != nil {
 		return nil, err
 	}
-	remark, err := withBypass(ctx, b, env, func() error { return operate.RestartKubelet(ctx, n) })
+	var requested time.Time
+	remark, err := withBypass(ctx, b, env, func() error {
+		defer func() { requested = time.Now() }()
+		return operate.RestartKubelet(ctx, n)
+	})
 	if err != nil {
 		return nil, err
 	}
 	p, err := operate.AwaitKubelet(ctx, n)
 	if err != nil || remark != nil {
 		return remark, err
+	}
+	if p.Since.Before(requested) { // /proc can date a process a second too early, when the old kubelet still ran
+		p.Since = requested
 	}
 	return Running{p.PID, p.Since}, nil
 }
