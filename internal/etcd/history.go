@@ -10,6 +10,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // Change is one write in a member's revision history.
@@ -72,43 +73,82 @@ func (c *Client) OldestRevision(ctx context.Context, current int64) (int64, erro
 	return low, nil
 }
 
-// watchRange watches the revisions in r. If r.From is compacted, it returns the oldest revision
-// that remains.
-//
-// It watches all keys without a filter, so that the event of r.To marks the end. A revision that
-// a restore has raised has no event, so a progress notification ends it too, if useProgress is set.
+// etcd sends a watcher that is behind at most watchBatch revisions in each round, but reads all later revisions
+// for that, and blocks writes meanwhile (server/storage/mvcc/watchable_store.go, syncWatchers). Watchers share that
+// read, so History uses parallelWatches of them. It holds their batches in memory.
+const watchBatch, parallelWatches = 1000, 32
+
+// watchRange passes the writes in r to fn. If some are compacted, it returns the oldest revision that remains.
 func (c *Client) watchRange(ctx context.Context, r RevisionRange, useProgress bool, fn func(Change) error) (compacted int64, err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	what := i18n.Textf("read the history from revision %d", r.From)
-	responses := c.etcd.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(r.From), clientv3.WithFragment())
-	if useProgress {
-		go c.requestProgress(ctx)
-	}
-	for response := range responses {
-		if response.CompactRevision != 0 {
-			return response.CompactRevision, nil
+	for next := r.From; next <= r.To; {
+		var starts []int64
+		for from := next; from <= r.To && len(starts) < parallelWatches; from += watchBatch {
+			starts = append(starts, from)
 		}
-		if response.Err() != nil {
-			return 0, wrapError(what, response.Err())
-		}
-		if useProgress && response.IsProgressNotify() && response.Header.Revision >= r.To {
-			return 0, nil
-		}
-		for _, e := range response.Events {
-			if e.Kv.ModRevision > r.To {
-				break
+		for i, b := range wait.Parallel(starts, func(from int64) batch { return c.firstBatch(ctx, from, useProgress) }) {
+			if starts[i] > next {
+				break // the batch before it was short
 			}
-			if err := fn(changeOf(e)); err != nil {
+			if b.err != nil || b.compacted > next {
+				return b.compacted, b.err
+			}
+			if err := b.each(RevisionRange{next, r.To}, fn); err != nil {
 				return 0, err
 			}
-		}
-		// The events of one revision are never split across responses.
-		if n := len(response.Events); n > 0 && response.Events[n-1].Kv.ModRevision >= r.To {
-			return 0, nil
+			next = max(next, b.last+1)
 		}
 	}
-	return 0, i18n.Errorf("%s: %w", what, errNoAnswer(ctx))
+	return 0, nil
+}
+
+// batch is the first response to a watch.
+type batch struct {
+	// events are all the writes up to the revision last. One revision is never split across responses.
+	events          []*clientv3.Event
+	last, compacted int64
+	err             error
+}
+
+// each calls fn for the batch's writes in r. Batches overlap where a restore has raised the revision.
+func (b batch) each(r RevisionRange, fn func(Change) error) error {
+	for _, e := range b.events {
+		if e.Kv.ModRevision < r.From || e.Kv.ModRevision > r.To {
+			continue
+		}
+		if err := fn(changeOf(e)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// firstBatch returns the first writes from a revision on.
+//
+// It watches all keys without a filter, so that every revision has an event. One that a restore
+// has raised has none, so a progress notification counts too, if useProgress is set.
+func (c *Client) firstBatch(ctx context.Context, from int64, useProgress bool) batch {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	watcher := clientv3.NewWatcher(c.etcd) // a notification goes to all watches of a stream, so it needs its own
+	defer watcher.Close()
+	what := i18n.Textf("read the history from revision %d", from)
+	responses := watcher.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(from), clientv3.WithFragment())
+	if useProgress {
+		go requestProgress(ctx, watcher)
+	}
+	for response := range responses {
+		switch n := len(response.Events); {
+		case response.CompactRevision != 0:
+			return batch{compacted: response.CompactRevision}
+		case response.Err() != nil:
+			return batch{err: wrapError(what, response.Err())}
+		case n > 0:
+			return batch{events: response.Events, last: response.Events[n-1].Kv.ModRevision}
+		case useProgress && response.IsProgressNotify() && response.Header.Revision >= from:
+			return batch{last: response.Header.Revision}
+		}
+	}
+	return batch{err: i18n.Errorf("%s: %w", what, errNoAnswer(ctx))}
 }
 
 // hasOrderedProgress reports whether an etcd version sends a progress notification only after all
@@ -124,7 +164,7 @@ func hasOrderedProgress(version string) bool {
 
 // requestProgress asks for progress notifications until ctx ends. etcd ignores the request
 // while a watcher is catching up.
-func (c *Client) requestProgress(ctx context.Context) {
+func requestProgress(ctx context.Context, watcher clientv3.Watcher) {
 	tick := time.NewTicker(500 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -132,7 +172,7 @@ func (c *Client) requestProgress(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			_ = c.etcd.RequestProgress(ctx) // the watch reports a broken stream
+			_ = watcher.RequestProgress(ctx) // the watch reports a broken stream
 		}
 	}
 }

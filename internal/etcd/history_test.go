@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	bolt "go.etcd.io/bbolt"
+	"go.etcd.io/etcd/pkg/v3/traceutil"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -94,6 +95,37 @@ func TestHistory(t *testing.T) {
 	expect(11, "{11 11}")
 }
 
+// TestLongHistory reads more revisions than one round of parallel watches does. Each has two writes.
+func TestLongHistory(t *testing.T) {
+	t.Parallel()
+	const revisions = 33_500
+	m, ctx := startCluster(t, 1)[0], wait.Context(t)
+	store := m.server.Server.KV()
+	for range revisions {
+		txn := store.Write(traceutil.TODO())
+		txn.Put([]byte("a"), nil, 0)
+		txn.Put([]byte("b"), nil, 0)
+		txn.End()
+	}
+	c := dial(t, m.Member)
+	for _, from := range []int64{2, 1500} {
+		if err := c.Compact(ctx, from); err != nil {
+			t.Fatal(err)
+		}
+		var n int64
+		reach, err := c.History(ctx, 0, func(x etcd.Change) error {
+			if key, revision := string("ab"[n%2]), from+n/2; x.Key != key || x.Revision != revision {
+				return fmt.Errorf("got %s@%d, want %s@%d", x.Key, x.Revision, key, revision)
+			}
+			n++
+			return nil
+		})
+		if want := (etcd.RevisionRange{From: from, To: revisions + 1}); err != nil || reach != want || n != 2*(want.To-from+1) {
+			t.Errorf("got %d writes in %v, %v; want all in %v", n, reach, err, want)
+		}
+	}
+}
+
 // TestHistoryEndsAtARaisedRevision raises the revision as `etcdutl snapshot restore
 // --bump-revision` does, with an empty record, but marks nothing as compacted.
 func TestHistoryEndsAtARaisedRevision(t *testing.T) {
@@ -122,16 +154,23 @@ func TestHistoryEndsAtARaisedRevision(t *testing.T) {
 	db, err := bolt.Open(filepath.Join(m.DataDir, "member", "snap", "db"), 0o600, nil)
 	must(err)
 	must(errors.Join(db.Update(func(tx *bolt.Tx) error {
-		return tx.Bucket([]byte("key")).Put(mvcc.RevToBytes(mvcc.Revision{Main: 1000}, mvcc.NewRevBytes()), []byte{})
+		return tx.Bucket([]byte("key")).Put(mvcc.RevToBytes(mvcc.Revision{Main: 1e9}, mvcc.NewRevBytes()), []byte{})
 	}), db.Close()))
 	up()
 
-	var keys []string
-	reach, err := dial(t, m.Member).History(ctx, 0, func(x etcd.Change) error {
-		keys = append(keys, x.Key)
-		return nil
-	})
-	if err != nil || reach.To != 1000 || !slices.Equal(keys, []string{"/r/a"}) {
-		t.Errorf("got %q up to revision %d, error %v; want /r/a up to 1000", keys, reach.To, err)
+	expect := func(end int64, want ...string) {
+		t.Helper()
+		var keys []string
+		reach, err := dial(t, m.Member).History(ctx, 0, func(x etcd.Change) error {
+			keys = append(keys, x.Key)
+			return nil
+		})
+		if err != nil || reach.To != end || !slices.Equal(keys, want) {
+			t.Errorf("got %q up to revision %d, error %v; want %q up to %d", keys, reach.To, err, want, end)
+		}
 	}
+	expect(1e9, "/r/a")
+	_, err = rawClient(t, m.Member).Put(ctx, "/r/b", "1")
+	must(err)
+	expect(1e9+1, "/r/a", "/r/b")
 }
