@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"io"
@@ -29,8 +30,8 @@ func (c *Client) StreamSnapshot(ctx context.Context, out io.Writer) (size int64,
 }
 
 // The number of keys in each Range request. eachPageSize is small because a single Secret can be a
-// megabyte. contentPageSize is a few megabytes of average Kubernetes objects.
-const eachPageSize, contentPageSize = 64, 500
+// megabyte. contentPageSize is a few megabytes of average Kubernetes objects. A section has no values.
+const eachPageSize, contentPageSize, sectionSize = 64, 500, 1024
 
 // Content returns the fingerprint of all live keys at rev, or at the latest revision if rev is 0.
 // It reads the member's local data and needs no quorum. It returns ErrCompacted if rev has been
@@ -58,22 +59,32 @@ func (c *Client) Each(ctx context.Context, prefix string, fn func(key, value []b
 // EachAt is like Each, but reads at rev, or at the latest revision if rev is 0, and passes the whole
 // KeyValue. It returns the revision that it read, or ErrCompacted.
 func (c *Client) EachAt(ctx context.Context, prefix string, rev int64, fn func(kv *mvccpb.KeyValue) error) (int64, error) {
-	return c.eachInRange(ctx, i18n.Textf("read keys under %s", prefix), prefix, clientv3.GetPrefixRangeEnd(prefix), rev, eachPageSize, fn)
+	what, end := i18n.Textf("read keys under %s", prefix), clientv3.GetPrefixRangeEnd(prefix)
+	// etcd counts all keys of a range for every page, so small pages must come from short ranges.
+	for from := prefix; ; {
+		section, err := c.page(ctx, what, from, end, rev, sectionSize, clientv3.WithKeysOnly())
+		if err != nil {
+			return rev, err
+		}
+		rev = cmp.Or(rev, section.Header.Revision)
+		if !section.More || len(section.Kvs) == 0 {
+			return c.eachInRange(ctx, what, from, end, rev, eachPageSize, fn)
+		}
+		if _, err := c.eachInRange(ctx, what, from, keyAfter(section), rev, eachPageSize, fn); err != nil {
+			return rev, err
+		}
+		from = keyAfter(section)
+	}
 }
 
 // eachInRange is like EachAt for the keys in [from, end). what names the operation in errors.
 func (c *Client) eachInRange(ctx context.Context, what i18n.Text, from, end string, rev, pageSize int64, fn func(kv *mvccpb.KeyValue) error) (int64, error) {
 	for {
-		r, err := c.etcd.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(pageSize), clientv3.WithRev(rev), clientv3.WithSerializable())
-		if isEtcdError(err, rpctypes.ErrGRPCCompacted) {
-			return rev, i18n.Errorf("%s at revision %d: %w", what, rev, ErrCompacted)
-		}
+		r, err := c.page(ctx, what, from, end, rev, pageSize)
 		if err != nil {
-			return rev, wrapError(what, err)
+			return rev, err
 		}
-		if rev == 0 {
-			rev = r.Header.Revision // read all pages at the same revision
-		}
+		rev = cmp.Or(rev, r.Header.Revision) // read all pages at the same revision
 		for _, kv := range r.Kvs {
 			if err := fn(kv); err != nil {
 				return rev, err
@@ -82,8 +93,25 @@ func (c *Client) eachInRange(ctx context.Context, what i18n.Text, from, end stri
 		if !r.More || len(r.Kvs) == 0 {
 			return rev, nil
 		}
-		from = string(r.Kvs[len(r.Kvs)-1].Key) + "\x00"
+		from = keyAfter(r)
 	}
+}
+
+// page returns the first keys in [from, end) from the member's local data.
+func (c *Client) page(ctx context.Context, what i18n.Text, from, end string, rev, size int64, opts ...clientv3.OpOption) (*clientv3.GetResponse, error) {
+	r, err := c.etcd.Get(ctx, from, append(opts, clientv3.WithRange(end), clientv3.WithLimit(size), clientv3.WithRev(rev), clientv3.WithSerializable())...)
+	if isEtcdError(err, rpctypes.ErrGRPCCompacted) {
+		return nil, i18n.Errorf("%s at revision %d: %w", what, rev, ErrCompacted)
+	}
+	if err != nil {
+		return nil, wrapError(what, err)
+	}
+	return r, nil
+}
+
+// keyAfter returns the smallest possible key after a page that is not empty.
+func keyAfter(page *clientv3.GetResponse) string {
+	return string(page.Kvs[len(page.Kvs)-1].Key) + "\x00"
 }
 
 // Get returns the value of key in the member's local data, and whether the key exists.

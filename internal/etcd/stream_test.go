@@ -55,7 +55,8 @@ func TestStreamSnapshotAndEach(t *testing.T) {
 			return fmt.Errorf("%s=%s, want %s", key, value, want)
 		}
 		keys++
-		return nil
+		_, err := raw.Put(t.Context(), "/registry/a/1202", "later") // every page is from the first revision
+		return err
 	})
 	if err != nil || keys != 1203 {
 		t.Errorf("got %d keys, %v; want 1203", keys, err)
