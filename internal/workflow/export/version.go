@@ -11,8 +11,14 @@ import (
 )
 
 // decode returns an object in the version that a recent API server prefers, unless the source's own
-// release is too old or too new to serve that one.
+// release is too old or too new to serve that one. Of an object that is skipped, it may return only the metadata.
 func (w *writer) decode(o objects.Object) (map[string]any, error) {
+	// These kinds are most of a cluster. No other field overrides the reason that their metadata gives.
+	if o.Is("/Pod", "/Event", "apps/ReplicaSet", "discovery.k8s.io/EndpointSlice") {
+		if head, err := o.Head(); err == nil && skipReason(o, head) != "" {
+			return head, nil
+		}
+	}
 	body, err := o.Current()
 	_, preferred := kube.SplitAPIVersion(edit.Text(body, "apiVersion"))
 	switch {

@@ -4,6 +4,8 @@ import (
 	"hash/crc32"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
@@ -98,6 +100,23 @@ func (o Object) Current() (map[string]any, error) {
 		return nil, err
 	}
 	return api.Map(api.ToPreferredVersion(obj))
+}
+
+// Head is like Map, but has only the metadata, without managedFields. For a large object, that is much faster.
+func (o Object) Head() (map[string]any, error) {
+	if o.Unreadable != nil {
+		return nil, o.Unreadable
+	}
+	obj, err := api.Decode(o.Stored, o.Modified)
+	if err != nil {
+		return nil, err
+	}
+	fields, err := meta.Accessor(obj)
+	if err != nil {
+		return nil, err
+	}
+	fields.SetManagedFields(nil)
+	return api.Map(meta.AsPartialObjectMetadata(fields))
 }
 
 // JSON returns the object as an API server would.
