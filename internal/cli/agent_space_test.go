@@ -58,7 +58,7 @@ func TestIntegrationBackupsNeverFillEtcdsDisk(t *testing.T) {
 	t.Parallel()
 	disk := t.TempDir()
 	mountSmallDisk(t, disk, "780m")
-	k := newVaultFixtureIn(t, disk)
+	k := newVaultFixtureIn(t, disk, takeTemplate(t))
 	s := newShippingFixture(k, func(c *cluster.Config) { c.Vault.Targets, c.Backup.WebhookFile = c.Vault.Targets[:1], k.path("hook") })
 	pids := func() (all []int) {
 		for _, m := range allMembers {

@@ -83,6 +83,12 @@ func amongBackups(t testing.TB, n int) (plan func() processResult) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	id := k.backUp(exit.OK)
+	return k.planAmong(n, id, k.olderCopies(id, false))
+}
+
+// olderCopies returns a function that adds a copy of a backup, dated i+1 hours before it.
+func (k *vaultFixture) olderCopies(id string, proven bool) (add func(i int)) {
+	t := k.t
 	line, err := os.ReadFile(k.path("sign"))
 	check(t, err)
 	key, err := catalog.ParsePrivate(string(line))
@@ -91,7 +97,7 @@ func amongBackups(t testing.TB, n int) (plan func() processResult) {
 	check(t, err)
 	var first catalog.Manifest
 	check(t, catalog.Verify(catalog.KindManifest, signed, []ed25519.PublicKey{key.Public().(ed25519.PublicKey)}, &first))
-	return k.planAmong(n, id, func(i int) {
+	return func(i int) {
 		m := first
 		m.ID, m.Created = fmt.Sprintf("old-%04d", i), first.Created.Add(-time.Duration(i+1)*time.Hour)
 		docs := map[string][]byte{}
@@ -100,6 +106,10 @@ func amongBackups(t testing.TB, n int) (plan func() processResult) {
 		docs["receipts.1-0.json"], err = catalog.Sign(catalog.KindReceipts,
 			[]catalog.Receipt{{Backup: m.ID, Target: "disk1", When: m.Created}, {Backup: m.ID, Target: "disk2", When: m.Created}}, key)
 		check(t, err)
+		if proven {
+			docs["proof.1-0.json"], err = catalog.Sign(catalog.KindProof, catalog.Proof{Backup: m.ID, When: m.Created, Passed: true, Level: 4}, key)
+			check(t, err)
+		}
 		for _, disk := range []string{"disk1", "disk2"} {
 			dir := k.path(disk, "backups", m.ID)
 			check(t, os.Mkdir(dir, 0o700))
@@ -110,5 +120,5 @@ func amongBackups(t testing.TB, n int) (plan func() processResult) {
 				check(t, os.Link(k.path(disk, "backups", id, p.Object), filepath.Join(dir, p.Object)))
 			}
 		}
-	})
+	}
 }

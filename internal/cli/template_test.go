@@ -24,7 +24,7 @@ func takeTemplate(t testing.TB) *demo.Template {
 	t.Helper()
 	template := freeTemplate()
 	if template == nil {
-		template = newTemplate(t)
+		template = newTemplate(t, 200, 400)
 	}
 	t.Cleanup(func() {
 		templates.Lock()
@@ -43,7 +43,7 @@ func freeTemplate() (template *demo.Template) {
 	return template
 }
 
-func newTemplate(t testing.TB) *demo.Template {
+func newTemplate(t testing.TB, objects, revisions int) *demo.Template {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "salvor-test-")
 	check(t, err)
@@ -52,7 +52,7 @@ func newTemplate(t testing.TB) *demo.Template {
 	templates.Unlock()
 	self, err := os.Executable()
 	check(t, err)
-	template, err := demo.NewTemplate(context.Background(), filepath.Join(dir, "template"), []string{self, "demo-member"}, 200, 400)
+	template, err := demo.NewTemplate(context.Background(), filepath.Join(dir, "template"), []string{self, "demo-member"}, objects, revisions)
 	check(t, err)
 	return template
 }

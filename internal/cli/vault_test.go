@@ -18,6 +18,7 @@ import (
 	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -38,13 +39,12 @@ func newVaultFixture(t testing.TB) *vaultFixture {
 	if test, ok := t.(*testing.T); ok {
 		test.Parallel()
 	}
-	return newVaultFixtureIn(t, t.TempDir())
+	return newVaultFixtureIn(t, t.TempDir(), takeTemplate(t))
 }
 
-func newVaultFixtureIn(t testing.TB, dir string) *vaultFixture {
+func newVaultFixtureIn(t testing.TB, dir string, template *demo.Template) *vaultFixture {
 	t.Helper()
 	k := &vaultFixture{fixture: &fixture{t: t, dir: dir}}
-	template := takeTemplate(t)
 	var err error
 	k.cluster, err = copyTemplate(template, k.path("demo"))
 	check(t, err)
