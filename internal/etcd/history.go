@@ -75,8 +75,8 @@ func (c *Client) OldestRevision(ctx context.Context, current int64) (int64, erro
 
 // etcd sends a watcher that is behind at most watchBatch revisions in each round, but reads all later revisions
 // for that, and blocks writes meanwhile (server/storage/mvcc/watchable_store.go, syncWatchers). Watchers share that
-// read, so History uses parallelWatches of them. It holds their batches in memory.
-const watchBatch, parallelWatches = 1000, 32
+// read, so History uses parallelWatches of them. It holds their batches in memory, so there are few.
+const watchBatch, parallelWatches = 1000, 8
 
 // watchRange passes the writes in r to fn. If some are compacted, it returns the oldest revision that remains.
 func (c *Client) watchRange(ctx context.Context, r RevisionRange, useProgress bool, fn func(Change) error) (compacted int64, err error) {
