@@ -64,7 +64,7 @@ func TestIntegrationAnEmptyReplacementIsDataLoss(t *testing.T) {
 		t.Fatalf("level %s: %s", d.Level, d.Summary)
 	}
 	k.must(exit.Stopped, "recover", "--accept-loss", "1000000")
-	k.must(exit.Stopped, "restore", "vault:newest").wantStderr(t, "fetching backup "+d.Candidates[0].ID[len("vault:"):])
+	k.must(exit.Stopped, "restore", "vault:newest").wantStderr(t, "reusing the copy of backup "+d.Candidates[0].ID[len("vault:"):])
 	k.must(exit.OK, "recover", "--accept-loss", "unknown")
 	if got := k.marker(""); got != "real" {
 		t.Errorf("the marker is %q after the recovery", got)

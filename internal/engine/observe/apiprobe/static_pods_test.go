@@ -34,7 +34,7 @@ func TestPassesAll(t *testing.T) {
 		"too young":    {func(p *corev1.Probe) { p.InitialDelaySeconds = 3600 }, false},
 	} {
 		p := &corev1.Probe{TimeoutSeconds: 15, InitialDelaySeconds: 10}
-		p.HTTPGet = &corev1.HTTPGetAction{Scheme: corev1.URISchemeHTTPS, Port: intstr.FromInt(address.Port), Path: "readyz"}
+		p.HTTPGet = &corev1.HTTPGetAction{Scheme: corev1.URISchemeHTTPS, Port: intstr.FromInt32(int32(address.Port)), Path: "readyz"}
 		c.change(p)
 		container.ReadinessProbe = p
 		running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(time.Now().Add(-time.Minute))}}
