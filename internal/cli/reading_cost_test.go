@@ -103,7 +103,8 @@ func BenchmarkReading(b *testing.B) {
 			r.lose(allMembers...)
 			r.time(b, reading{"recover xz", "recover --source snap.db.xz --accept-loss unknown", "xz -dc snap.db.xz >$OUT"})
 			newest := r.newestCase()
-			r.run(b, fmt.Sprintf("for i in $(seq %d); do cp -r %s %[2]s$i; done", objects/500-2, newest.Dir))
+			// The copies are older, because the console shows only the newest cases.
+			r.run(b, fmt.Sprintf("for i in $(seq %d); do cp -r %s cases/20200101-000000-demo-$i; done", objects/500-2, newest.Dir))
 			r.time(b, reading{"case list", "case list", "cat cases/*/*.json*"}, reading{"case report", "case report " + newest.Name(), ""},
 				reading{"page cases", "/cases", ""}, reading{"page case", "/cases/" + newest.Name(), ""})
 		})
