@@ -131,7 +131,7 @@ func TestIntegrationReplayIsReusedAfterApproval(t *testing.T) {
 				t.Helper()
 				e := s.must(code, append([]string{"recover", "--rebuild", rebuild}, args...)...)
 				if got := strings.Contains(e.err, "reusing the replayed data"); got != want || len(copies()) > 1 {
-					t.Fatalf("%v: reused = %t, want %t, with the copies %v:\n%s", args, got, want, copies(), e.err)
+					t.Fatalf("%v: reused = %t, want %t, with the copies %v:\n%s%s", args, got, want, copies(), e.out, e.err)
 				}
 			}
 			wantReuse(false, exit.Stopped, "--revision", fmt.Sprint(earlier))

@@ -164,3 +164,21 @@ func TestReplayedSnapshotIsNotDatedByLeases(t *testing.T) {
 		}
 	}
 }
+
+// Kubernetes was down for an hour before etcd was lost, so the leases are older than the last backup.
+func TestBackupIsNotFetchedBesideItsReplayedLog(t *testing.T) {
+	for clusterID, wantReplayed := range map[string]bool{"a": true, "b": false} {
+		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(40)
+		s := &w.Facts.Hosts[0].Snapshots[0]
+		s.Origin = cluster.SnapshotOrigin{Source: "vault:newest@end", At: w.Facts.At, Replayed: true}
+		s.Hazards = cluster.Is(cluster.Hazards{Renewed: ago(w, time.Hour)})
+		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{
+			{ID: "newest@end", OnlineTargets: []string{"disk"}, ClusterID: "a", Created: w.Facts.At, Revision: 40, LastTerm: 3, LastIndex: 80, KubeSystemUID: "uid"},
+			{ID: "last", OnlineTargets: []string{"disk"}, ClusterID: clusterID, Created: ago(w, time.Minute), Revision: 39, KubeSystemUID: "uid"},
+		})
+		c, _ := diagnose.Diagnose(w.Facts).Chosen()
+		if got := c.Path == s.Path && !c.NeedsName; got != wantReplayed {
+			t.Errorf("beside a backup of etcd cluster %s: chose %s (%s)", clusterID, c.ID, c.Why)
+		}
+	}
+}

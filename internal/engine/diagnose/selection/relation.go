@@ -248,6 +248,9 @@ func (s *sources) mayFollow(later, earlier *source) bool {
 		hasPassed := earlier.data.Exact && data.Revision >= earlier.data.Revision
 		return !choice.ClearlyAfter(earlier.At, later.At) && (hasPassed || !s.mayBeLeftBehind(earlier))
 	}
+	if end := later.logEnd(); end != nil && earlier.Kind == FromVault && earlier.vault[0].ClusterID == end.ClusterID && hasReliableTime(s.v, *end) {
+		data.Written = end.Created // etcd is backed up even while Kubernetes renews no Leases
+	}
 	if later.hasWAL() && !data.Written.IsZero() && later.At.After(data.Written) {
 		data.Written = later.At // the Leases in its db do not date its WAL
 	}

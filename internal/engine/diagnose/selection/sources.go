@@ -151,6 +151,14 @@ func (x *source) log() cluster.Log { return x.wal.Facts.Disk.Value.Log.Value }
 
 func (x *source) hasWAL() bool { return x.wal.Facts.Disk.Value.Log.OK }
 
+// logEnd returns the end of the shipped log if the source is that end, or was replayed up to it.
+func (x *source) logEnd() *cluster.BackupFacts {
+	if i := slices.IndexFunc(x.vault, (*cluster.BackupFacts).IsLogEnd); i >= 0 {
+		return x.vault[i]
+	}
+	return nil
+}
+
 // isSuperseded reports whether a restore has ended the timeline of a backup in the vault.
 func (x *source) isSuperseded() bool {
 	return x.Kind == FromVault && x.vault[0].Superseded && !x.isShippedLog()
