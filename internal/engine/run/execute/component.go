@@ -140,6 +140,7 @@ func (env Env) restartKubelet(ctx context.Context, b action.Bypass) (any, error)
 		return nil, err
 	}
 	var requested time.Time
+	old, _ := node.Kubelet(ctx, n) // the restart reports the same error
 	remark, err := withBypass(ctx, b, env, func() error {
 		defer func() { requested = time.Now() }()
 		return operate.RestartKubelet(ctx, n)
@@ -147,7 +148,7 @@ func (env Env) restartKubelet(ctx context.Context, b action.Bypass) (any, error)
 	if err != nil {
 		return nil, err
 	}
-	p, err := operate.AwaitKubelet(ctx, n)
+	p, err := operate.AwaitKubelet(ctx, n, old.PID)
 	if err != nil || remark != nil {
 		return remark, err
 	}

@@ -213,8 +213,11 @@ func TestIntegrationPutFilesStopsKubelet(t *testing.T) {
 	nodetest.KubeletHealth(t, func() int { return http.StatusOK })
 	m := newTestHost(t, cluster.Node{})
 	m.is(action.StartKubelet{}, action.No)
-	if p := m.do(action.RestartKubelet{}).(Running); p.PID == 0 {
-		t.Errorf("got %+v, want a PID", p)
+	for range 3 { // /proc rounds the start down by up to a second
+		asked := time.Now()
+		if p := m.do(action.RestartKubelet{}).(Running); p.PID == 0 || p.Since.Before(asked) {
+			t.Errorf("got %+v, want a PID and a start after %s", p, asked)
+		}
 	}
 	m.once(action.StopKubelet{})
 	m.do(action.StartKubelet{})

@@ -11,7 +11,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/proc"
 	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
@@ -72,12 +71,7 @@ func coverKubeconfig(ctx context.Context, path, server string) error {
 func awaitOtherKubelet(ctx context.Context, n cluster.Node, oldPID int) {
 	ctx, cancel := context.WithTimeout(ctx, kubeconfigReadTimeout)
 	defer cancel()
-	for range wait.UpTo(ctx, kubeconfigReadTimeout, pollInterval) {
-		if p, err := node.Kubelet(ctx, n); err == nil && p.Running && p.PID != oldPID {
-			_, _ = AwaitKubelet(ctx, n)
-			return
-		}
-	}
+	_, _ = AwaitKubelet(ctx, n, oldPID)
 }
 
 // EndBypass uncovers the kubelet's kubeconfig, if it is covered. It does so even after an interrupt.

@@ -28,7 +28,7 @@ func TestIntegrationAwaitKubelet(t *testing.T) {
 	wantError(t, StopKubelet(t.Context(), n), "stop kubelet")
 	systemd.Service(t, "kubelet", "ExecStart=/bin/sleep 300")
 	must(t, nudgeKubelet(t.Context(), n))
-	if p, err := AwaitKubelet(within(t, time.Second), n); err == nil && time.Since(p.Since) < kubeletUptimeWithoutHealthz {
+	if p, err := AwaitKubelet(within(t, time.Second), n, 0); err == nil && time.Since(p.Since) < kubeletUptimeWithoutHealthz {
 		t.Fatal("a new kubelet without a health endpoint counts as healthy")
 	}
 	var asked atomic.Int32
@@ -38,12 +38,15 @@ func TestIntegrationAwaitKubelet(t *testing.T) {
 		}
 		return http.StatusOK
 	})
-	p, err := AwaitKubelet(t.Context(), n)
+	p, err := AwaitKubelet(t.Context(), n, 0)
 	if err != nil || !p.Running || asked.Load() < 3 {
 		t.Fatalf("got %+v after %d health checks, %v; want it running after at least 3", p, asked.Load(), err)
 	}
+	if _, err := AwaitKubelet(within(t, time.Second), n, p.PID); err == nil {
+		t.Error("the kubelet that is to be replaced counts as the new one")
+	}
 	must(t, nudgeKubelet(t.Context(), n))
-	if now, err := AwaitKubelet(t.Context(), n); err != nil || now.PID != p.PID && time.Since(p.Since) < kubeletMinUptime {
+	if now, err := AwaitKubelet(t.Context(), n, 0); err != nil || now.PID != p.PID && time.Since(p.Since) < kubeletMinUptime {
 		t.Fatalf("a new kubelet was restarted: %+v, %v", now, err)
 	}
 	if must(t, StopKubelet(t.Context(), n)); node.Alive(p) {
