@@ -36,7 +36,7 @@ func ReplayLog(ctx context.Context, out progress.Reporter, log *pitr.Log, point 
 	if dir, done, err = durable.MakeTempDir(durable.LargeTempDir(dir), "salvor-replay-"); err != nil {
 		return img, nil, err
 	}
-	out.Remark("fetching a backup and the shipped log from the vault …")
+	out.Remark("preparing the data from a backup and the shipped log …")
 	if img, err = log.Image(ctx, point, dir); err != nil {
 		return img, nil, errors.Join(err, done())
 	}
