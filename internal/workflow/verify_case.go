@@ -24,7 +24,7 @@ const (
 	// SteadyTimeout is how long verification waits for a cluster that was not restarted.
 	SteadyTimeout    = 3 * time.Second
 	verifyRetryPause = 500 * time.Millisecond
-	// podsSettle is how long pods may take once every other check passes. Pods that crashed while
+	// podsSettle is how long pods and controllers may take once every other check passes. Pods that crashed while
 	// the API was down restart only after a growing backoff.
 	podsSettle = 3 * time.Minute
 	// linksSettle is how long a load balancer, the nodes and the leases may take to recover after a repair.
@@ -47,14 +47,14 @@ func VerifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 		timeout = linksSettle
 	}
 	begin := time.Now()
-	for timeoutStart := begin; ; { // the timeout restarts while only the pods check fails, or a member is busy
+	for timeoutStart := begin; ; { // the timeout restarts while only pods or controllers are missing, or a member is busy
 		// Decided before the attempt, so that a first attempt that outlasts the timeout is still retried.
 		isLast := time.Since(timeoutStart) >= timeout
 		var v casefile.Verdict
 		s.Facts, v = verifyOnce(ctx, s)
 		watched := s.AwaitPods > 0
 		s.LastAttempt, s.AwaitPods = v, 0
-		if timeout == SettleTimeout && FailsOnly(v, "pods", "pod-links") && time.Since(begin) < podsSettle {
+		if timeout == SettleTimeout && FailsOnly(v, "controllers", "pods", "pod-links") && time.Since(begin) < podsSettle {
 			s.AwaitPods, s.EarlierVerdict = podsWatch, v // the content may be compacted during the wait
 		}
 		busy := timeout == SettleTimeout && time.Since(begin) < silentSettle && anySilent(s.Facts, p.Expect.Members)
@@ -132,7 +132,7 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 	case v.DataDiffers():
 		return i18n.WithHint(ErrVerdict, "see %s; a member has unexpected data, which waiting does not fix: compare the members with `salvor diagnose --hash`\nif the restored data is wrong, `salvor case rollback %s` puts the old data back",
 			report, cmdline.QuoteShell(caseDir.Dir))
-	case FailsOnly(v, "api-ready", "nodes", "pods", "pod-links", "endpoints", "load-balancer", "applications"):
+	case FailsOnly(v, "api-ready", "controllers", "nodes", "pods", "pod-links", "endpoints", "load-balancer", "applications"):
 		return i18n.WithHint(ErrVerdict, "see %s; etcd itself passed verification. Fix the cause, then run `salvor cluster verify %s`", report, cmdline.QuoteShell(caseDir.Dir))
 	}
 	return i18n.WithHint(ErrVerdict, "see %s; some checks only need more time: run `salvor cluster verify %s` again\nif they keep failing, `salvor case rollback %s` restores the old data, which was moved aside",

@@ -20,7 +20,7 @@ type Check struct {
 	// Name is the check's stable, kebab-case name: "one-leader", "members", "cluster-id", "alarms",
 	// "revision", "hash-equal", "content", "canary", "old-watch", "next-start", "lasting". With
 	// Kubernetes there are also "api-ready", "api-identity", "api-objects", "api-token", "api-watch",
-	// "nodes", "pods", "pod-links", "endpoints" and "load-balancer". "steps" appears only if some steps did not
+	// "controllers", "nodes", "pods", "pod-links", "endpoints" and "load-balancer". "steps" appears only if some steps did not
 	// complete, "source" only if the data was recovered from a damaged db, and "quota" only after
 	// a NOSPACE alarm.
 	Name   string  `json:"name"`

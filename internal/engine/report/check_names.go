@@ -17,6 +17,8 @@ func checkName(name string) i18n.Text {
 		return i18n.Textf("control plane")
 	case "pod-links", "untested-dns", "untested-network":
 		return i18n.Textf("pod network")
+	case "controllers":
+		return i18n.Textf("controllers")
 	case "versions":
 		return i18n.Textf("versions")
 	case "newer-kubelets":

@@ -67,7 +67,7 @@ func (v verifier) api(ctx context.Context) []casefile.Check {
 		})
 	}
 	wg.Wait()
-	return slices.Concat([]casefile.Check{apiReady(all), apiIdentity(all), apiObjects(all), apiToken(all), v.apiWatch(all), podsCheck(all, v.controllersLead())}, v.podChecks(), v.service(ctx, all))
+	return slices.Concat([]casefile.Check{apiReady(all), apiIdentity(all), apiObjects(all), apiToken(all), v.apiWatch(all), v.controllers(), podsCheck(all)}, v.podChecks(), v.service(ctx, all))
 }
 
 // apiRequest returns what to check on a host. Its Source is the first snapshot that the plan has on that host.

@@ -146,7 +146,7 @@ func TestServiceChecksWithoutReadyAPIServer(t *testing.T) {
 func TestSkippedChecksSayWhy(t *testing.T) {
 	all := []apiResult{{Answer: apiprobe.Answer{Ready: cluster.Is(false)}}}
 	all[0].explainSkipped()
-	for _, c := range []casefile.Check{apiIdentity(all), apiObjects(all), apiToken(all), podsCheck(all, true)} {
+	for _, c := range []casefile.Check{apiIdentity(all), apiObjects(all), apiToken(all), podsCheck(all)} {
 		if !strings.Contains(c.Text.String(), "the API server is not ready") {
 			t.Errorf("got %q, want the reason", c.Text)
 		}

@@ -4,18 +4,15 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 )
 
 // podsCheck checks that the pods that were ready before the recovery are ready again. Pods that were
 // already broken do not count. If there is no result, the API server checks have failed too.
 //
-// A static pod that has passed its probes counts as ready before its kubelet says so, but only once the
-// controllers lead, because they pass their probes while they still wait for a lease.
-func podsCheck(all []apiResult, controllersLead bool) casefile.Check {
+// A static pod that has passed its probes counts as ready before its kubelet says so.
+func podsCheck(all []apiResult) casefile.Check {
 	if len(all) == 0 || !all[0].Pods.OK {
 		why := noAPIServerQueried
 		if len(all) > 0 {
@@ -28,7 +25,7 @@ func podsCheck(all []apiResult, controllersLead bool) casefile.Check {
 	}
 	p := all[0].Pods.Value
 	for _, id := range slices.Sorted(maps.Keys(p.Unprobed)) {
-		if controllersLead && slices.ContainsFunc(all, func(r apiResult) bool { return slices.Contains(r.Probed, id) }) {
+		if slices.ContainsFunc(all, func(r apiResult) bool { return slices.Contains(r.Probed, id) }) {
 			p.Ready++
 		} else {
 			p.Missing = append(p.Missing, p.Unprobed[id])
@@ -48,19 +45,6 @@ func podsCheck(all []apiResult, controllersLead bool) casefile.Check {
 			p.Ready, shortList(p.Before))
 	}
 	return passed("pods", "verify.pods", "All pods that were ready before are ready again: %d.", p.Ready)
-}
-
-// controllersLead reports whether a host has seen the controller manager and the scheduler renew their leases.
-func (v verifier) controllersLead() bool {
-	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool {
-		o := h.Node.Objects.Value
-		leads := func(r cluster.Role) bool {
-			return slices.ContainsFunc(o.Leases.Value, func(l cluster.LeaseState) bool {
-				return l.Name == string(r) && l.Holder != "" && chain.LeaseAge(o, l, v.Facts.Hosts) <= renewDeadline
-			})
-		}
-		return leads(cluster.RoleControllerManager) && leads(cluster.RoleScheduler)
-	})
 }
 
 // shortList joins items, truncating a long list.

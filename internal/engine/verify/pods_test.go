@@ -4,7 +4,6 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -27,7 +26,7 @@ func TestPodsCheck(t *testing.T) {
 		"more than one can read":  {apiprobe.Pods{Missing: many}, casefile.Failed, "h, … (+2)"},
 		"as many as one can read": {apiprobe.Pods{Missing: many[:8]}, casefile.Failed, "g, h."},
 	} {
-		got := podsCheck([]apiResult{{Answer: apiprobe.Answer{Pods: cluster.Is(c.pods)}}}, true)
+		got := podsCheck([]apiResult{{Answer: apiprobe.Answer{Pods: cluster.Is(c.pods)}}})
 		if strings.Contains(got.Text.String(), "already not ready before the recovery") != (len(c.pods.Before) > 0) {
 			t.Errorf("%s: %s", name, got.Text)
 		}
@@ -40,37 +39,20 @@ func TestPodsCheck(t *testing.T) {
 		"forbidden":     {{Answer: apiprobe.Answer{Pods: cluster.Unknown[apiprobe.Pods]("forbidden")}}},
 		"no API server": nil,
 	} {
-		if got := podsCheck(all, true); got.Result != casefile.NotKnown || !strings.Contains(got.Text.String(), why) {
+		if got := podsCheck(all); got.Result != casefile.NotKnown || !strings.Contains(got.Text.String(), why) {
 			t.Errorf("%s: %+v", why, got)
 		}
 	}
 }
 
-func TestStaticPodCountsOnceItPassesItsProbesAndTheControllersLead(t *testing.T) {
+func TestStaticPodCountsOnceItPassesItsProbes(t *testing.T) {
 	const id, other = "kube-system/kube-scheduler-cp-2", "kube-system/etcd-cp-2"
-	now := time.Now()
-	leading := cluster.LeaseState{Name: "kube-scheduler", Holder: "cp-2_x", Renewed: now.Add(-renewDeadline)}
-	expired, released, manager := leading, leading, leading
-	manager.Name = "kube-controller-manager"
-	expired.Renewed, released.Holder = leading.Renewed.Add(-time.Second), ""
-	for name, c := range map[string]struct {
-		probed string
-		leases []cluster.LeaseState
-		want   casefile.Outcome
-	}{
-		"passes":          {id, []cluster.LeaseState{manager, leading}, casefile.Passed},
-		"another passes":  {other, []cluster.LeaseState{manager, leading}, casefile.Failed},
-		"an old lease":    {id, []cluster.LeaseState{manager, expired}, casefile.Failed},
-		"no leader":       {id, []cluster.LeaseState{manager, released}, casefile.Failed},
-		"a missing lease": {id, []cluster.LeaseState{leading}, casefile.Failed},
-	} {
-		var v verifier
-		v.Facts.Hosts = []cluster.HostFacts{{Node: cluster.NodeFacts{Objects: cluster.Is(cluster.APIObjects{Leases: cluster.Is(c.leases), LeasesAt: now})}}}
+	for probed, want := range map[string]casefile.Outcome{id: casefile.Passed, other: casefile.Failed} {
 		pods := apiprobe.Pods{Ready: 5, Unprobed: map[string]string{id: id + " on cp-2"}}
-		got := podsCheck([]apiResult{{Answer: apiprobe.Answer{Pods: cluster.Is(pods)}}, {Answer: apiprobe.Answer{Probed: []string{c.probed}}}}, v.controllersLead())
-		says := map[casefile.Outcome]string{casefile.Passed: "again: 6.", casefile.Failed: id + " on cp-2"}[c.want]
-		if got.Result != c.want || !strings.Contains(got.Text.String(), says) {
-			t.Errorf("%s: got %+v, want %s with %q", name, got, c.want, says)
+		got := podsCheck([]apiResult{{Answer: apiprobe.Answer{Pods: cluster.Is(pods)}}, {Answer: apiprobe.Answer{Probed: []string{probed}}}})
+		says := map[casefile.Outcome]string{casefile.Passed: "again: 6.", casefile.Failed: id + " on cp-2"}[want]
+		if got.Result != want || !strings.Contains(got.Text.String(), says) {
+			t.Errorf("%s passes its probes: got %+v, want %s with %q", probed, got, want, says)
 		}
 	}
 }

@@ -76,10 +76,13 @@ func DeletedNode(facts cluster.HostFacts) string {
 	return name
 }
 
+// NoElection is the flag with which the controller manager or the scheduler takes no lease.
+const NoElection = "--leader-elect=false"
+
 // LeaseState judges a leader's lease as a host has seen it. It is Unknown while another instance may still take over.
 func LeaseState(facts cluster.HostFacts, l cluster.LeaseState, all []cluster.HostFacts) LinkState {
 	h, age := host{HostFacts: facts}, LeaseAge(facts.Node.Objects.Value, l, all)
-	elects := !slices.Contains(h.Node.Kubernetes.Value.Running.Value[l.Name].Command, "--leader-elect=false")
+	elects := !slices.Contains(h.Node.Kubernetes.Value.Running.Value[l.Name].Command, NoElection)
 	own, api := programNamed(facts, l.Name), h.program(cluster.LinkAPIServer)
 	hadTime := own.Running() && api.Running() && min(h.uptime(own), h.uptime(api)) > TakeoverTime
 	switch {
