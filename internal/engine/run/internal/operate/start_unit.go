@@ -84,7 +84,11 @@ func awaitUnit(ctx context.Context, m cluster.Member, name string, begin time.Ti
 		if facts.Running && time.Since(begin) > startStableTime && node.Accepts(ctx, m) {
 			return facts, nil
 		}
-		if err := wait.Sleep(ctx, lifecycle.StartPoll); err != nil {
+		pause := lifecycle.StartPoll
+		if u.Restarts > lifecycle.Restarts { // slow checks can keep missing the pauses of a crash loop
+			pause = 2 * pollInterval
+		}
+		if err := wait.Sleep(ctx, pause); err != nil {
 			return facts, i18n.Errorf("start %s: %w", m.Name, context.Cause(ctx))
 		}
 	}
