@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/host/node"
@@ -128,6 +130,9 @@ func TestStartDoesNotLeakFileDescriptors(t *testing.T) {
 	}
 	if nulls != 1 { // standard input
 		t.Errorf("%s is open %d times in the member, want 1", os.DevNull, nulls)
+	}
+	if flags, err := unix.FcntlInt(uintptr(syscall.Stderr), unix.F_GETFD, 0); err != nil || flags&unix.FD_CLOEXEC != 0 {
+		t.Errorf("Salvor's standard error has the flags %d, %v; want it to stay open across an exec", flags, err)
 	}
 }
 

@@ -27,6 +27,7 @@ import (
 type fakeRuntime struct {
 	runtime.UnimplementedRuntimeServiceServer
 	containers []*runtime.Container
+	sandboxes  []*runtime.PodSandbox
 	socket     string
 	mu         sync.Mutex
 	requests   []string
@@ -35,7 +36,8 @@ type fakeRuntime struct {
 
 func serveRuntime(t *testing.T, containers ...*runtime.Container) (*fakeRuntime, *cri.Client) {
 	t.Helper()
-	r := &fakeRuntime{containers: containers, socket: filepath.Join(openDir(t), "cri")}
+	r := &fakeRuntime{containers: containers, socket: filepath.Join(openDir(t), "cri"),
+		sandboxes: []*runtime.PodSandbox{{Id: "old", State: runtime.PodSandboxState_SANDBOX_NOTREADY}, {Id: "ready"}}}
 	l, err := net.Listen("unix", r.socket)
 	must(t, err)
 	s := grpc.NewServer()
@@ -80,8 +82,8 @@ func (r *fakeRuntime) ListContainers(context.Context, *runtime.ListContainersReq
 	return &runtime.ListContainersResponse{Containers: r.containers}, nil
 }
 
-func (*fakeRuntime) ListPodSandbox(context.Context, *runtime.ListPodSandboxRequest) (*runtime.ListPodSandboxResponse, error) {
-	return &runtime.ListPodSandboxResponse{Items: []*runtime.PodSandbox{{Id: "old", State: runtime.PodSandboxState_SANDBOX_NOTREADY}, {Id: "ready"}}}, nil
+func (r *fakeRuntime) ListPodSandbox(context.Context, *runtime.ListPodSandboxRequest) (*runtime.ListPodSandboxResponse, error) {
+	return &runtime.ListPodSandboxResponse{Items: r.sandboxes}, nil
 }
 
 func (r *fakeRuntime) StopPodSandbox(ctx context.Context, q *runtime.StopPodSandboxRequest) (*runtime.StopPodSandboxResponse, error) {
@@ -129,6 +131,32 @@ func TestAPodIsStoppedContainersFirst(t *testing.T) {
 	r, c := serveRuntime(t, running("stuck", "a"))
 	if wantError(t, StopPod(t.Context(), c, cri.Pod{}, 0), "hangs on a disk"); r.requests != nil {
 		t.Errorf("the container is still running, but the runtime received %q", r.requests)
+	}
+}
+
+func TestOnlyTheNamedStaticPodsAreStopped(t *testing.T) {
+	for _, c := range []struct {
+		pod, container string
+		grace          time.Duration // 0 if the pod must keep running
+	}{
+		{"etcd-cp-1", "etcd", restartGrace},
+		{"kube-scheduler-cp-1", "kube-scheduler", otherGrace},
+		{"kube-vip-cp-1", "kube-vip", 0},
+		{"backup-cp-1", "etcd", 0},
+	} {
+		k := running("c", "uid")
+		k.Labels["io.kubernetes.container.name"] = c.container
+		r, _ := serveRuntime(t, k)
+		r.sandboxes = []*runtime.PodSandbox{{Id: "s", Annotations: map[string]string{"kubernetes.io/config.source": "file"},
+			Labels: map[string]string{"io.kubernetes.pod.namespace": "kube-system", "io.kubernetes.pod.name": c.pod}}}
+		must(t, StopStaticPods(t.Context(), r.socket, []string{"etcd", "kube-scheduler"}))
+		var want []string
+		if c.grace > 0 {
+			want = []string{fmt.Sprint("stop c within ", c.grace), "stop sandbox s"}
+		}
+		if !slices.Equal(r.requests, want) {
+			t.Errorf("%s: got the requests %q, want %q", c.pod, r.requests, want)
+		}
 	}
 }
 
