@@ -86,3 +86,13 @@ func TestAPIServerGetsTimeToReconnect(t *testing.T) {
 		}
 	}
 }
+
+func TestPassedEtcdCheckOutweighsTheLog(t *testing.T) {
+	for passed, want := range map[int]bool{30: false, 0: true} { // an answer without passed checks does not show that etcd's has passed
+		w := stories.HealthyControlPlane().Logged("m2", "kube-apiserver", cluster.CauseEtcdUnreachable, 3)
+		w.API("m2").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"informer-sync"}, Passed: passed})
+		if got := has(diagnose.Diagnose(w.Facts).Findings, rules.APIEtcdUnreachable); got != want {
+			t.Errorf("with %d passed checks: found %t, want %t", passed, got, want)
+		}
+	}
+}
