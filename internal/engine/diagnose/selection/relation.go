@@ -3,6 +3,7 @@ package selection
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/choice"
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -248,12 +249,7 @@ func (s *sources) mayFollow(later, earlier *source) bool {
 		hasPassed := earlier.data.Exact && data.Revision >= earlier.data.Revision
 		return !choice.ClearlyAfter(earlier.At, later.At) && (hasPassed || !s.mayBeLeftBehind(earlier))
 	}
-	if end := later.logEnd(); end != nil && earlier.Kind == FromVault && earlier.vault[0].ClusterID == end.ClusterID && hasReliableTime(s.v, *end) {
-		data.Written = end.Created // etcd is backed up even while Kubernetes renews no Leases
-	}
-	if later.hasWAL() && !data.Written.IsZero() && later.At.After(data.Written) {
-		data.Written = later.At // the Leases in its db do not date its WAL
-	}
+	data.Written = s.lastWritten(later, earlier)
 	if earlier.hasWAL() && !earlier.Revision.OK && later.Kind == FromVault && choice.ClearlyAfter(earlier.At, later.At) {
 		return false // the backup may lie between its base and the end of its WAL
 	}
@@ -262,6 +258,19 @@ func (s *sources) mayFollow(later, earlier *source) bool {
 		data.Index = 0 // they count their entries separately
 	}
 	return data.MayFollow(earlier.data)
+}
+
+// lastWritten returns the time by which later is compared with earlier. Its Leases do not date a log, because etcd
+// runs and is backed up even while Kubernetes renews none.
+func (s *sources) lastWritten(later, earlier *source) time.Time {
+	end, byLeases := later.logEnd(), later.data.Written
+	switch {
+	case later.hasWAL() && !byLeases.IsZero() && later.At.After(byLeases):
+		return later.At
+	case end != nil && earlier.Kind == FromVault && earlier.vault[0].ClusterID == end.ClusterID && hasReliableTime(s.v, *end):
+		return end.Created
+	}
+	return byLeases
 }
 
 // isOfOtherEtcd reports whether a restore lies between a backup and the members' data.
