@@ -125,8 +125,12 @@ func TestPagesOrOldBackup(t *testing.T) {
 		disk := &w.Member("m1").Disk.Value
 		disk.Damage = append(disk.Damage, cluster.Damage{Kind: cluster.DamageDB, What: "a torn page"})
 		w.Facts.Hosts[0].Snapshots[0].Modified = w.Facts.At.Add(-age)
-		if d := diagnose.Diagnose(w.Facts); d.Next != want || !allows(d, diagnose.ActRebuild) || !allows(d, diagnose.ActRestore) {
+		d := diagnose.Diagnose(w.Facts)
+		if d.Next != want || !allows(d, diagnose.ActRebuild) || !allows(d, diagnose.ActRestore) {
 			t.Errorf("with a backup %s old: next is %q, want %q; advice: %v", age, d.Next, want, d.Allowed)
+		}
+		if !strings.Contains(d.Summary.String(), "damaged but newer than the backup") {
+			t.Errorf("with a backup %s old: the summary %q does not offer both", age, d.Summary)
 		}
 	}
 }

@@ -163,3 +163,19 @@ func TestEachClusterHasItsOwnRevision(t *testing.T) {
 		t.Errorf("got the evidence %s, want %s", got, want)
 	}
 }
+
+func TestSummaryBesideAPlanDoesNotSayThatNothingIsToBeDone(t *testing.T) {
+	if got := diagnose.Diagnose(stories.Serving().Facts).WithPlan().Summary.String(); got != "All 3 members are serving." {
+		t.Errorf("healthy: got %q", got)
+	}
+	if d := diagnose.Diagnose(stories.Serving().Gone("m3").Facts); d.WithPlan().Summary.String() != d.Summary.String() {
+		t.Errorf("a lost member: got %q, want %q", d.WithPlan().Summary, d.Summary)
+	}
+}
+
+func TestNoRebuildIsSuggestedWithoutASource(t *testing.T) {
+	f := stories.Serving().Gone("m1", "m2", "m3").Facts
+	if got := diagnose.RebuildCommand(f, diagnose.Diagnose(f)); got != "salvor diagnose --verbose" {
+		t.Errorf("got %q, want the command that lists the sources", got)
+	}
+}

@@ -34,6 +34,15 @@ func TestIncompleteWALTurnsAReplacementIntoARebuild(t *testing.T) {
 	}
 }
 
+func TestIncompleteWALKeepsAMemberOfAnotherClusterFromJoining(t *testing.T) {
+	w := stories.Serving()
+	stories.OwnCluster(w, "m3")
+	w.Member("m2").Disk.Value.Log.Value.Incomplete = true
+	if d := diagnose.Diagnose(w.Facts); !allows(d, diagnose.ActRebuild) || allows(d, diagnose.ActReplace) {
+		t.Errorf("the advice is %v, want a rebuild", d.Allowed)
+	}
+}
+
 func TestIncompleteWALMattersOnlyWhenAMemberWouldJoin(t *testing.T) {
 	for name, w := range map[string]*stories.World{"stopped": stories.Serving().Dead("m3"), "reset": stories.Serving().Gone("m3").Reset("m3")} {
 		want := diagnose.Diagnose(w.Facts)

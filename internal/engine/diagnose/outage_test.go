@@ -2,6 +2,7 @@ package diagnose_test
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -19,5 +20,40 @@ func TestManualRepairIsAllowed(t *testing.T) {
 	d := diagnose.Diagnose(w.Facts)
 	if want := []diagnose.Advice{{Action: diagnose.ActRepair, Text: step}}; !reflect.DeepEqual(d.Allowed, want) || len(d.FurtherAdvice()) > 0 {
 		t.Errorf("got %v, and further advice %v; want only %v", d.Allowed, d.FurtherAdvice(), want)
+	}
+}
+
+func TestOtherErrorsAreShownOnlyWithoutARepair(t *testing.T) {
+	step := []i18n.Text{i18n.Verbatim("a step")}
+	for name, c := range map[string]struct {
+		steps, manual []i18n.Text
+		noSuspect     bool
+		want          []string
+	}{
+		"nothing to do":       {want: []string{"first", "second", "third"}},
+		"a repair":            {steps: step},
+		"two kinds of repair": {steps: step, manual: step},
+		"no suspect":          {noSuspect: true},
+	} {
+		w := stories.HealthyControlPlane().WithPrograms().BadManifest("m1")
+		r := &w.Node("m1").Setup.Value.Remedy
+		r.Steps, r.Manual = c.steps, c.manual
+		r.Trouble.Suspects[0].Errors = []string{"first", "unrecognized feature gate: RemoveSelfLink.", "second", "third", "fourth"}
+		if c.noSuspect {
+			r.Trouble.Suspects = nil
+		}
+		if got := diagnose.Diagnose(w.Facts).Outages; len(got) != 1 || !slices.Equal(got[0].Errors, c.want) {
+			t.Errorf("%s: got %+v, want one outage with the errors %q", name, got, c.want)
+		}
+	}
+}
+
+func TestRepairForPodsDoesNotWaitForAnUnknownCause(t *testing.T) {
+	w := stories.HealthyControlPlane().WithPrograms().WithWorkloads().BadManifest("m3")
+	w.Node("m3").Setup.Value.Remedy = cluster.Remedy{}
+	w.Node("m2").Objects.Value.Workloads.Value.DropsForwarded = true
+	w.Node("m2").Setup.Value.Remedy = cluster.Remedy{Trouble: cluster.Trouble{Link: cluster.LinkPodNetwork}, Steps: []i18n.Text{i18n.Verbatim("turn forwarding on")}}
+	if got := diagnose.Diagnose(w.Facts).Outages; len(got) != 1 || got[0].Host != "hm2" {
+		t.Errorf("got %+v, want the outage of hm2", got)
 	}
 }
