@@ -68,6 +68,7 @@ func TestIntegrationOnIsolatedNode(t *testing.T) {
 		"silence":   realAPI.testFenceSilentHost,
 		"untried":   realAPI.testCanarySkipped,
 		"no-pod":    realAPI.testCanaryWithoutPod,
+		"no-ip":     realAPI.testCanaryWithoutAddress,
 		"walk":      realAPI.testWalkCanary,
 		"stuck":     realAPI.testStuckLayerRestartedOnce,
 		"dns":       realAPI.testFlakyLayerRestarted,

@@ -108,6 +108,17 @@ func (r realAPI) runningCanary(ip string, w canary.Way) action.WalkCanary {
 	return a
 }
 
+// testCanaryWithoutAddress checks that a walk does not pass merely because the kubelet has logged no failure.
+func (r realAPI) testCanaryWithoutAddress() {
+	a := r.startedCanary()
+	r.canaryPod(r.name, `"containerStatuses":[{"name":"canary","state":{"waiting":{}}}]`)
+	w := walker{walkCanary: walkCanary{a}, env: r.env, node: *r.localNode(), api: r.Client, progress: ignoreProgress,
+		layers: map[kube.Layer]layerState{kube.LayerNetwork: {restarted: true}}, restartedAt: time.Now()}
+	if err := w.try(r.Context(), r.Context()); err == nil || !strings.Contains(err.Error(), "no IP address") {
+		r.Errorf("got %v, want an error about the pod's address", err)
+	}
+}
+
 // fakeLayer returns an address that routes to the canary whenever works returns true.
 func (r realAPI) fakeLayer(works func() bool) string {
 	s := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {

@@ -2,12 +2,15 @@ package execute
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
+	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/systemd"
 )
 
 func TestSaveOpenFilesAfterTheProcessHasExited(t *testing.T) {
@@ -25,4 +28,22 @@ func TestSaveOpenFilesAfterTheProcessHasExited(t *testing.T) {
 		}
 	}
 	h.is(save, action.Yes)
+}
+
+func TestIntegrationDeletedDBIsRewrittenOnlyWithSpaceToSpare(t *testing.T) {
+	etcds.Path(t, etcds.V3_7) // a skip in the child process would not be reported
+	if !systemd.Inside(t) {
+		return
+	}
+	disk := t.TempDir()
+	testHost{T: t}.shell("mount -t tmpfs -o size=300m tmpfs " + disk) // the WAL takes 128 MB of it
+	t.Cleanup(func() { _ = exec.Command("umount", "--lazy", disk).Run() })
+	t.Run("on a small disk", func(t *testing.T) {
+		t.Setenv("GOTMPDIR", disk)
+		m, rewrite := serving(t), action.RewriteDB{Member: "m1"}
+		m.must(os.Remove(m.env.Config.Members[0].DB()))
+		m.refuses(rewrite, "free up space")
+		m.shell("mount -o remount,size=1g " + disk)
+		m.once(rewrite)
+	})
 }

@@ -4,13 +4,17 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/action"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
+	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
+	"github.com/salvor-project/salvor/test/systemd"
 )
 
 // downgradeFixture is a node with one upgraded manifest, and the action that puts the earlier one back.
@@ -89,4 +93,28 @@ func TestRollbackOfADowngradeLeavesALaterUpgrade(t *testing.T) {
 	f.run(action.Undo(f.files)[0], "something else has changed", "next minor", "")
 	f.put(f.enabled, "old")
 	f.run(action.Undo(f.files)[0], "<nil>", "new", "")
+}
+
+func TestIntegrationDowngradeWaitsForKubeadm(t *testing.T) {
+	if !systemd.Inside(t) { // other tests must not see the process
+		return
+	}
+	f := newDowngradeFixture(t, "new")
+	f.put(f.enabled, "new")
+	kubeadm := exec.CommandContext(t.Context(), "bash", "-c", "sleep 300; :", "upgrade", "apply")
+	kubeadm.Args[0] = "kubeadm"
+	testHost{T: t}.must(kubeadm.Start())
+	t.Cleanup(func() { _ = kubeadm.Wait() })
+	testHost{T: t}.eventually("kubeadm runs", func() bool { return node.CheckNoUpgrade() != nil })
+	if _, err := Do(t.Context(), permit.Grant(), f.env, f.files, nil); !strings.Contains(fmt.Sprint(err), "`kubeadm upgrade` is running") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestImageIsNotPresentWithoutARuntime(t *testing.T) {
+	m, pull := newTestHost(t, cluster.Node{CRI: filepath.Join(t.TempDir(), "none.sock")}), action.PullImage{Image: "etcd"}
+	if state, _, err := (pullImage{pull}).done(t.Context(), m.env); state != action.Unsure || err == nil {
+		t.Errorf("got %s, %v; want an error", state, err)
+	}
+	m.refuses(pull, "none.sock")
 }
