@@ -117,6 +117,12 @@ func (n Node) explain(ctx context.Context, all []addOn) []cluster.AddOnPod {
 	})
 }
 
+// isEarlyCrash reports whether a container has failed soon after its start. For one that has ended with its
+// machine, containerd reports the exit code 255 and the reason Unknown.
+func isEarlyCrash(t *corev1.ContainerStateTerminated) bool {
+	return t != nil && t.ExitCode != 0 && t.Reason != "Unknown" && t.FinishedAt.Sub(t.StartedAt.Time) < startTime
+}
+
 // failureOf says why a pod does not work, and which of its containers is at fault. It returns nothing for a pod that
 // is ready, starting or being deleted.
 func failureOf(p *corev1.Pod, now time.Time) (string, corev1.ContainerStatus) {
@@ -126,7 +132,7 @@ func failureOf(p *corev1.Pod, now time.Time) (string, corev1.ContainerStatus) {
 	}
 	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		last, state := c.LastTerminationState.Terminated, c.State
-		hasCrashed := c.RestartCount >= crashes && last != nil && last.ExitCode != 0 && last.FinishedAt.Sub(last.StartedAt.Time) < startTime
+		hasCrashed := c.RestartCount >= crashes && isEarlyCrash(last)
 		switch {
 		case state.Waiting != nil && state.Waiting.Reason != "ContainerCreating" && state.Waiting.Reason != "PodInitializing":
 			if state.Waiting.Reason != "CrashLoopBackOff" || hasCrashed {

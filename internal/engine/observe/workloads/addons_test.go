@@ -45,6 +45,8 @@ func TestStartingIsNoFailure(t *testing.T) {
 	exited := func(lasted time.Duration) corev1.ContainerState {
 		return corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 1, StartedAt: ago(lasted), FinishedAt: ago(0)}}
 	}
+	rebooted := exited(time.Minute)
+	rebooted.Terminated.ExitCode, rebooted.Terminated.Reason = 255, "Unknown"
 	for name, c := range map[string]struct {
 		age       time.Duration
 		container corev1.ContainerStatus
@@ -59,6 +61,7 @@ func TestStartingIsNoFailure(t *testing.T) {
 		"in a crash loop":        {time.Hour, corev1.ContainerStatus{State: waiting("CrashLoopBackOff"), RestartCount: 2, LastTerminationState: exited(time.Second)}, "CrashLoopBackOff"},
 		"just crashed again":     {time.Hour, corev1.ContainerStatus{State: exited(time.Second), RestartCount: 2, LastTerminationState: exited(time.Second)}, "CrashLoopBackOff"},
 		"between two crashes":    {time.Hour, corev1.ContainerStatus{State: running(time.Second), Ready: true, RestartCount: 2, LastTerminationState: exited(time.Second)}, "CrashLoopBackOff"},
+		"after a power cut":      {time.Hour, corev1.ContainerStatus{State: running(time.Second), Ready: true, RestartCount: 2, LastTerminationState: rebooted}, ""},
 		"longer than before":     {time.Hour, corev1.ContainerStatus{State: running(time.Minute), Ready: true, RestartCount: 2, LastTerminationState: exited(time.Second)}, ""},
 		"after its first crash":  {time.Hour, corev1.ContainerStatus{State: waiting("CrashLoopBackOff"), RestartCount: 1, LastTerminationState: exited(time.Second)}, ""},
 		"after another long run": {time.Hour, corev1.ContainerStatus{State: waiting("CrashLoopBackOff"), RestartCount: 9, LastTerminationState: exited(time.Hour)}, ""},
