@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"compress/gzip"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -67,7 +69,7 @@ func methods(f cluster.Facts, i int, files []local.EvidenceFile) transport.Metho
 			h.Reached.Value.Clock = time.Now()
 			return h
 		}),
-		"evidence": answer(func() any { return files[2:] }),
+		"evidence": answer(func() any { return compressed(files[2:]) }),
 		"journals": func(_ context.Context, raw json.RawMessage, _ func(transport.Progress)) (any, error) {
 			var q struct{ Lines int }
 			err := json.Unmarshal(raw, &q)
@@ -75,7 +77,7 @@ func methods(f cluster.Facts, i int, files []local.EvidenceFile) transport.Metho
 			for j, f := range journals {
 				journals[j].Data = f.Data[:len(f.Data)*q.Lines/node.JournalLines]
 			}
-			return journals, err
+			return compressed(journals), err
 		},
 		"kubelet": answer(func() any {
 			return discover.Kubelet{Node: f.Config.Kubernetes.Nodes[i], Addresses: []string{address(i)}, Server: f.Config.Kubernetes.LoadBalancer, CAs: [][]byte{{1}}}
@@ -88,6 +90,20 @@ func methods(f cluster.Facts, i int, files []local.EvidenceFile) transport.Metho
 			return nodes
 		}),
 	}
+}
+
+// compressed returns files as a host sends them.
+func compressed(files []local.EvidenceFile) []local.EvidenceFile {
+	files = slices.Clone(files)
+	z, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // fails only for an invalid level
+	for i, f := range files {
+		var packed bytes.Buffer
+		z.Reset(&packed)
+		_, _ = z.Write(f.Data) // a buffer does not fail
+		_ = z.Close()
+		files[i].Data = packed.Bytes()
+	}
+	return files
 }
 
 // evidence returns files like those of a worker: two journals and eleven small files.
