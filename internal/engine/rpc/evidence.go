@@ -28,15 +28,15 @@ func (h *Host) Journals(ctx context.Context, cfg cluster.Config, lines int) ([]l
 }
 
 func serveEvidence(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
-	return compressFiles(local.Evidence(ctx, q.Config, q.Host))
+	return CompressFiles(local.Evidence(ctx, q.Config, q.Host))
 }
 
 func serveJournals(ctx context.Context, q journalsParams, _ func(transport.Progress)) (any, error) {
-	return compressFiles(local.Journals(ctx, q.Config, q.Host, q.Lines))
+	return CompressFiles(local.Journals(ctx, q.Config, q.Host, q.Lines))
 }
 
-// compressFiles prepares files for a slow link. Most are logs, and a plan waits for them.
-func compressFiles(files []local.EvidenceFile) ([]local.EvidenceFile, error) {
+// CompressFiles compresses files in place, for a slow link. Most are logs, and a plan waits for them.
+func CompressFiles(files []local.EvidenceFile) ([]local.EvidenceFile, error) {
 	z, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // fails only for an invalid level
 	for i, f := range files {
 		var packed bytes.Buffer

@@ -28,7 +28,7 @@ func (v verifier) controllers() casefile.Check {
 		case !wereRead:
 			return unknown(controllersCheck, i18n.Textf("no host could read the lease of %s", role))
 		default:
-			c := failed(controllersCheck, "verify.controllers-idle", "No %s renews its lease. `salvor diagnose` shows why.", role)
+			c := failed(controllersCheck, "verify.controllers-idle", "No %s renews its lease. Run `salvor diagnose`; if that finds no cause, read the log of this component.", role)
 			c.Final = v.needsRepair(role)
 			return c
 		}

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"bytes"
-	"compress/gzip"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -21,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/observe/local"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
@@ -69,15 +68,19 @@ func methods(f cluster.Facts, i int, files []local.EvidenceFile) transport.Metho
 			h.Reached.Value.Clock = time.Now()
 			return h
 		}),
-		"evidence": answer(func() any { return compressed(files[2:]) }),
+		"evidence": func(context.Context, json.RawMessage, func(transport.Progress)) (any, error) {
+			return rpc.CompressFiles(slices.Clone(files[2:]))
+		},
 		"journals": func(_ context.Context, raw json.RawMessage, _ func(transport.Progress)) (any, error) {
 			var q struct{ Lines int }
-			err := json.Unmarshal(raw, &q)
+			if err := json.Unmarshal(raw, &q); err != nil {
+				return nil, err
+			}
 			journals := slices.Clone(files[:2])
 			for j, f := range journals {
 				journals[j].Data = f.Data[:len(f.Data)*q.Lines/node.JournalLines]
 			}
-			return compressed(journals), err
+			return rpc.CompressFiles(journals)
 		},
 		"kubelet": answer(func() any {
 			return discover.Kubelet{Node: f.Config.Kubernetes.Nodes[i], Addresses: []string{address(i)}, Server: f.Config.Kubernetes.LoadBalancer, CAs: [][]byte{{1}}}
@@ -90,20 +93,6 @@ func methods(f cluster.Facts, i int, files []local.EvidenceFile) transport.Metho
 			return nodes
 		}),
 	}
-}
-
-// compressed returns files as a host sends them.
-func compressed(files []local.EvidenceFile) []local.EvidenceFile {
-	files = slices.Clone(files)
-	z, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // fails only for an invalid level
-	for i, f := range files {
-		var packed bytes.Buffer
-		z.Reset(&packed)
-		_, _ = z.Write(f.Data) // a buffer does not fail
-		_ = z.Close()
-		files[i].Data = packed.Bytes()
-	}
-	return files
 }
 
 // evidence returns files like those of a worker: two journals and eleven small files.

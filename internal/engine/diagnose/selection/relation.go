@@ -260,8 +260,8 @@ func (s *sources) mayFollow(later, earlier *source) bool {
 	return data.MayFollow(earlier.data)
 }
 
-// lastWritten returns the time by which later is compared with earlier. Its Leases do not date a log, because etcd
-// runs and is backed up even while Kubernetes renews none.
+// lastWritten returns when later was last written, for a comparison with earlier. That is usually its newest Lease.
+// A WAL or a shipped log has its own time, because etcd keeps running while Kubernetes is down and renews no Lease.
 func (s *sources) lastWritten(later, earlier *source) time.Time {
 	end, byLeases := later.logEnd(), later.data.Written
 	switch {

@@ -60,9 +60,9 @@ func StopKubelet(ctx context.Context, n cluster.Node) error {
 	return nil
 }
 
-// AwaitKubelet waits until the node's kubelet is running and healthy. A process with the PID replaced does not
-// count, because systemd may not have begun its restart yet.
-func AwaitKubelet(ctx context.Context, n cluster.Node, replaced int) (cluster.ProcessFacts, error) {
+// AwaitKubelet waits until the node's kubelet is running and healthy. It ignores the process oldPID,
+// which may still run because systemd has only queued its restart.
+func AwaitKubelet(ctx context.Context, n cluster.Node, oldPID int) (cluster.ProcessFacts, error) {
 	ctx, cancel := context.WithTimeout(ctx, kubeletTimeout)
 	defer cancel()
 	begin := time.Now()
@@ -71,7 +71,7 @@ func AwaitKubelet(ctx context.Context, n cluster.Node, replaced int) (cluster.Pr
 		if err != nil {
 			return p, i18n.Errorf("wait for kubelet: %w", err)
 		}
-		if p.Running && p.PID != replaced {
+		if p.Running && p.PID != oldPID {
 			err := checkKubeletHealth(ctx)
 			if err == nil || errors.Is(err, syscall.ECONNREFUSED) && time.Since(p.Since) > kubeletUptimeWithoutHealthz {
 				return p, nil
