@@ -1,20 +1,24 @@
 # "make help" lists the targets. They need only Go and make, unless they say otherwise.
 
-# make test uses Go's defaults, so that it shares the build cache with "go run ./cmd/salvor".
-# These targets ship or measure a static binary, or run one in a chroot or in the lab.
-STATIC := build release test-integration test-versions test-arm64 mutants capture bench
-$(STATIC) bench-% lab-%: export CGO_ENABLED := 0
-$(STATIC) bench-% lab-%: export GOFLAGS := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
+# The binary is uploaded to hosts, so it must be static. The tests use the same flags, because
+# Go compiles the packages again for each set of flags.
+export CGO_ENABLED := 0
+export GOFLAGS     := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
 
 GO       ?= go
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 BIN       = bin/salvor
 ARCHS    ?= amd64 arm64
+LDFLAGS   = -s -w -X main.version=$(VERSION)
+
+# SMALL=1 builds the binary of a release, which compiles most packages again.
+ifeq ($(SMALL),1)
 # Functions are aligned as a C compiler does it, which saves 0.8 MB on amd64.
-LDFLAGS   = -s -w -funcalign=16 -X main.version=$(VERSION)
+LDFLAGS  += -funcalign=16
 # These packages mostly wait for hosts and servers. Compiled without inlining, they make the binary 5 MiB smaller.
 COLD_PKGS = k8s.io/... github.com/aws/... ./internal/base/cluster $(patsubst %,./internal/%/...,cli config daemon demo engine repair web workflow)
 GCFLAGS   = $(foreach p,$(COLD_PKGS),-gcflags=$(p)=-l)
+endif
 
 # The linter is built outside the tree, once for each combination of its version and the Go version.
 CACHE       = $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/salvor/tools
@@ -58,7 +62,7 @@ bin/salvor-linux-%: build
 	GOOS=linux GOARCH=$* $(MAKE) --no-print-directory build BIN=$@
 
 .PHONY: build
-build: ## Build bin/salvor, a static and reproducible binary
+build: ## Build bin/salvor, a static and reproducible binary (SMALL=1 builds it as for a release)
 	$(GO) build -buildvcs=false $(GCFLAGS) -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/salvor
 
 .PHONY: translations
@@ -146,7 +150,7 @@ mutants: setup-integration ## Run the mutation tests (PKGS=./internal/engine/pla
 check: review test test-race test-integration test-tools ## Run everything that a change must pass
 
 .PHONY: review
-review: format vet vet-macos lint tidy shellcheck lint-web ## Run the static checks
+review: format vet lint tidy shellcheck lint-web ## Run the static checks
 
 .PHONY: format
 format: ## Fail if a file is not formatted

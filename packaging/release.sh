@@ -31,7 +31,7 @@ pack() { tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_D
 shared() {
   local share=$work/share
   mkdir -p "$share"/{man/man1,bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d,salvor}
-  make --no-print-directory build VERSION="$version" BIN="$work/salvor"
+  make --no-print-directory build SMALL=1 VERSION="$version" BIN="$work/salvor"
   "$work/salvor" man "$share/man/man1"
   gzip -n "$share"/man/man1/*
   "$work/salvor" completion bash >"$share/bash-completion/completions/salvor"
@@ -43,7 +43,7 @@ shared() {
 
 node_binary() {
   local arch=$1 file=$work/nodes/salvor-linux-$1
-  GOOS=linux GOARCH=$arch make --no-print-directory build VERSION="$version" BIN="$file"
+  GOOS=linux GOARCH=$arch make --no-print-directory build SMALL=1 VERSION="$version" BIN="$file"
   [ "$(stat -c %s "$file")" -le $limit ] || { echo "the binary for $arch has grown past $((limit >> 20)) MiB" >&2; exit 1; }
 }
 
@@ -51,7 +51,7 @@ node_binary() {
 macos_archive() {
   local arch=$1 dir=$work/darwin-$1
   cp -rl "$work/nodes" "$dir"
-  GOOS=darwin GOARCH=$arch make --no-print-directory build VERSION="$version" BIN="$dir/salvor"
+  GOOS=darwin GOARCH=$arch make --no-print-directory build SMALL=1 VERSION="$version" BIN="$dir/salvor"
   install -m 644 LICENSE README.md "$dir"
   cp -r "$work/share" "$dir"
   (cd "$dir" && pack -- *) | gzip -n >"dist/salvor_${version}_darwin_$arch.tar.gz"

@@ -14,3 +14,7 @@ jobs:
     with:
       stage: exhaustive
       minutes: 330
+  macos:
+    uses: ./.github/workflows/stage.yml
+    with:
+      stage: macos
