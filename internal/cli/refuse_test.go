@@ -168,7 +168,7 @@ func TestIntegrationInterrupt(t *testing.T) {
 	check(t, p.Signal(syscall.SIGINT))
 	e := finish()
 	e.must(t, exit.Cancelled)
-	e.wantStderr(t, "nothing is lost", "salvor case resume "+s.newestCase().Dir)
+	e.wantStderr(t, "salvor case resume "+s.newestCase().Dir)
 	s.checkLocksReleased()
 	// Remove the case directory too. The hosts' mirrors must be enough to find the case.
 	check(t, os.Rename(s.newestCase().Dir, s.path("gone")))

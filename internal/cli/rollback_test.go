@@ -46,7 +46,7 @@ func TestIntegrationRecoverRollBackAndCleanUp(t *testing.T) {
 	// The first case cannot be resumed, even without a record of its rollback.
 	alone := first.Dir + "-alone"
 	check(t, os.Rename(first.Dir, alone))
-	s.must(exit.Stale, "resume", alone).wantStderr(t, "was not recovered by this case")
+	s.must(exit.Stale, "resume", alone).wantStderr(t, "has superseded it")
 	s.must(exit.OK, "verify")
 }
 

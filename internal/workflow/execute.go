@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -17,8 +18,14 @@ import (
 // because the journal already has it. watch receives each event.
 func (w *Workflow) execute(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, approval string, watch func(run.Update)) error {
 	r := run.Runner{Fleet: fleet, Case: caseDir, By: w.By, Accepted: approval, OnUpdate: watch, OnPoint: w.At}
-	if p.Undoes == "" && p.Task.IsIncident() && !factsAreFresh(fleet, caseDir) { // only a diagnosis can go stale
-		r.Recheck = func(ctx context.Context) error { return w.CheckStale(ctx, fleet, caseDir, p) }
+	seen := seenBy(caseDir)
+	r.After = seen.Cases().LastBegan()
+	isFresh := approval != "" && fleet.Locked() && time.Since(seen.At) < maxFactsAge
+	if p.DependsOnDiagnosis() && !isFresh {
+		r.Recheck = func(ctx context.Context, begun bool) error {
+			_, err := w.Recheck(ctx, fleet, caseDir, p, begun)
+			return err
+		}
 	}
 	defer w.provideWorkers(&r)()
 	if err := r.Run(ctx, p); err != nil {
@@ -48,7 +55,7 @@ func explainInterruption(ctx context.Context, caseDir casefile.Directory, p plan
 	var stopped *run.Stopped
 	switch {
 	case errors.As(err, &stopped) && stopped.IsUndo:
-		return i18n.WithHint(i18n.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled), "nothing is lost: continue with `salvor case resume %s`", cmdline.QuoteShell(caseDir.Dir))
+		return i18n.WithHint(i18n.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled), "continue with `salvor case resume %s`", cmdline.QuoteShell(caseDir.Dir))
 	case errors.As(err, &stopped):
 		err = i18n.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled)
 	default:
@@ -57,15 +64,25 @@ func explainInterruption(ctx context.Context, caseDir casefile.Directory, p plan
 	if !p.Task.Traits().BeforeResume.IsZero() {
 		return i18n.WithHint(err, "%s", p.Task.Advice(cmdline.QuoteShell(caseDir.Dir)))
 	}
-	return i18n.WithHint(err, "nothing is lost: continue with `salvor case resume %s`, or undo with `salvor case rollback %s`", cmdline.QuoteShell(caseDir.Dir), cmdline.QuoteShell(caseDir.Dir))
+	return i18n.WithHint(err, "continue with `salvor case resume %s`, or undo with `salvor case rollback %s`", cmdline.QuoteShell(caseDir.Dir), cmdline.QuoteShell(caseDir.Dir))
 }
 
 // maxFactsAge is how old an observation may be when its plan starts, even if the locks were held
 // the whole time. An operator can take a long time to approve, and the cluster may change meanwhile.
 const maxFactsAge = 15 * time.Second
 
-// factsAreFresh reports whether a case's facts are recent and the hosts are still locked.
-func factsAreFresh(fleet *rpc.Fleet, caseDir casefile.Directory) bool {
-	var f struct{ At time.Time }
-	return fleet.Locked() && caseDir.Read(casefile.FactsFile, &f) == nil && time.Since(f.At) < maxFactsAge
+// seenBy returns the time and the earlier cases in a case's facts, without decoding the rest. A task has no facts.
+func seenBy(caseDir casefile.Directory) (f cluster.Facts) {
+	var stored struct {
+		At    time.Time
+		Hosts []struct{ Cases []cluster.CaseRecord }
+	}
+	_ = caseDir.Read(casefile.FactsFile, &stored)
+	for _, h := range stored.Hosts {
+		if len(h.Cases) > 0 {
+			f.Hosts = append(f.Hosts, cluster.HostFacts{Cases: h.Cases})
+		}
+	}
+	f.At = stored.At
+	return f
 }

@@ -35,6 +35,9 @@ type gathering struct {
 	// earlierSigner is set if earlier is from an untrusted backup.
 	earlierSigner string
 
+	// mayContinue lets a recovery finish an interrupted case instead of making a plan.
+	mayContinue bool
+
 	choices plan.Choices
 	// noPlan explains why Plan is zero.
 	noPlan error
@@ -60,6 +63,7 @@ func (g *gathering) fetchMissing(ctx context.Context) error {
 	for {
 		if factsChanged {
 			g.Diagnosis = diagnose.Diagnose(g.Facts)
+			g.inheritRewind()
 		}
 		if g.Goal != needs.ForDiagnosis {
 			g.Plan, g.noPlan = g.buildPlan()
@@ -94,6 +98,8 @@ func (g *gathering) fetch(ctx context.Context, need needs.Need) error {
 		g.addNewestBackup(ctx)
 	case needs.AllBackups:
 		g.addAllBackups(ctx)
+	case needs.UnfinishedCase:
+		g.addUnfinished(ctx)
 	case needs.Bucket:
 		g.addUploaded(ctx)
 	case needs.SourceExists:

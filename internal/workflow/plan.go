@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
-	"slices"
 	"strings"
 	"time"
 
@@ -12,34 +11,23 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/needs"
-	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// CheckStale observes the cluster again, and refuses a plan that no longer fits it.
-func (w *Workflow) CheckStale(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) error {
-	var was Observation
-	readErr, observer := caseDir.Read(casefile.DiagnosisFile, &was.Diagnosis), *w
-	if slices.ContainsFunc(was.Diagnosis.Members, func(m diagnose.MemberState) bool { return m.Outvoted }) {
-		observer.Hashes = observe.HashAll // only hashes reveal a diverged member
+// checkStale refuses a plan that no longer fits the gathered facts.
+func (g *gathering) checkStale(c casefile.Case) error {
+	w, p, s := g.w, *c.Plan, g.observation()
+	was := s // the case may lack its facts or its diagnosis
+	if c.Diagnosis != nil {
+		was.Diagnosis = *c.Diagnosis
 	}
-	factsErr := caseDir.Read(casefile.FactsFile, &was.Facts)
-	g := &gathering{w: &observer, fleet: fleet, staged: was.Facts.StagedFiles()}
-	if factsErr != nil {
-		g.staged = p.Config.ReplayedByName()
+	if c.Facts != nil {
+		was.Facts = *c.Facts
 	}
-	if err := g.gather(ctx); err != nil {
-		return err
-	}
-	s := g.observation()
-	if readErr != nil {
-		was.Diagnosis = s.Diagnosis // the case has no stored diagnosis, so use the current one
-	}
-	if p.Downgrade != nil && factsErr == nil && !plan.SameVersions(was.Facts, s.Facts) {
+	if p.Downgrade != nil && !plan.SameVersions(was.Facts, s.Facts) {
 		return i18n.WithHint(i18n.Errorf("%w: the version of a component has changed", ErrStale), "run `%s` to make a new plan", w.replanCommand(p))
 	}
 	if p.Task.EditsSetup() {
@@ -47,9 +35,6 @@ func (w *Workflow) CheckStale(ctx context.Context, fleet *rpc.Fleet, caseDir cas
 			return staleError(was, s, w.replanCommand(p))
 		}
 		return nil
-	}
-	if factsErr != nil {
-		was.Facts = s.Facts
 	}
 	s.Facts.RecordedRevision = was.Facts.RecordedRevision // it is checked below
 	if !p.StillValid(was.Facts, s.Facts, s.Diagnosis) {

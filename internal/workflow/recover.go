@@ -27,6 +27,8 @@ type Recovery struct {
 	Restore bool
 	// Downgrade also returns the control plane to the version of Source, which is a backup in the vault.
 	Downgrade bool
+	// Fresh makes a new plan even if an interrupted case could be continued.
+	Fresh bool
 	// Tried lists the problems whose plans have just failed. Recover makes no plan for one of them again.
 	Tried []string
 	// Diagnosed is given the diagnosis before the plan is shown. It may be nil. Its error ends the recovery.
@@ -46,7 +48,8 @@ type NoPlanError struct {
 func (e *NoPlanError) Unwrap() error { return e.error }
 
 // Recover diagnoses a cluster, stages the source, plans, preserves the evidence, and runs
-// the plan as a case. It adds the workers that it discovers to fleet.
+// the plan as a case. It adds the workers that it discovers to fleet. If an interrupted case does
+// what is asked for and can be continued, it returns an UnfinishedError instead.
 //
 // Evidence that the repair could destroy is on disk before the plan is. The rest is collected
 // during the approval and the repair, and is complete before verification or any return.
@@ -64,7 +67,7 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 		collection := evidence.Start(ctx, fleet)
 		defer collection.Close()
 		g := w.planning(fleet, name, needs.State{Goal: needs.ForRecovery, Source: r.Source, Rewind: r.Restore || !point.IsEnd(), Downgrade: r.Downgrade})
-		g.choices.Repair = true
+		g.choices.Repair, g.mayContinue = true, !r.Fresh
 		err = g.gather(ctx)
 		*fleet = *g.fleet // the case runs on the added workers too, and the caller closes them
 		if err != nil {
@@ -76,6 +79,9 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 			if err := r.Diagnosed(seen); err != nil {
 				return p, err
 			}
+		}
+		if g.Continues {
+			return p, UnfinishedError{seen.Facts.Unfinished.Name}
 		}
 		if caseDir, err = w.SaveObservation(name, seen); err != nil {
 			return p, err

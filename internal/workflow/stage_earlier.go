@@ -62,7 +62,7 @@ func (w *Workflow) originIfRemoved(ctx context.Context, fleet *rpc.Fleet, source
 }
 
 // FetchAgain copies the source of a plan that has not started to its host again, if that has removed it.
-// The source may have changed since, so CheckStale must follow.
+// The source may have changed since, so Recheck must follow.
 func (w *Workflow) FetchAgain(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) error {
 	g := &gathering{w: w, fleet: fleet, choices: plan.Choices{Case: p.Case}}
 	if errors.Join(caseDir.Read(casefile.FactsFile, &g.Facts), caseDir.Read(casefile.DiagnosisFile, &g.Diagnosis)) != nil {

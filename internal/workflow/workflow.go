@@ -34,6 +34,8 @@ var (
 	ErrIncomplete = i18n.Errorf("not all requested objects were restored")
 	// ErrUnproven reports that a backup has not passed a test restore.
 	ErrUnproven = i18n.Errorf("the backup is not proven")
+	// ErrClosed reports that a case must not run, because it was rolled back or superseded, or its data has changed.
+	ErrClosed = i18n.Errorf("this case can no longer be run")
 	// ErrStale reports that a cluster has changed since its plan was made.
 	ErrStale = i18n.Errorf("the plan is stale: the cluster has changed since it was made")
 )

@@ -38,6 +38,8 @@ type Facts struct {
 	// RecordedRevision is the highest revision in the vault and in the earlier cases, in any history of
 	// the cluster. It is looked up only for a plan that rebuilds etcd.
 	RecordedRevision int64 `json:"recordedRevision,omitempty"`
+	// Unfinished is the case that has stopped before its last step, if there is one and it was looked at.
+	Unfinished UnfinishedCase `json:"unfinished,omitzero"`
 	// Outside has the results of probing from the coordinator: the load balancer, the API servers in
 	// salvor.yaml, and addresses that appear only in the hosts' kubeconfigs. A load balancer is probed
 	// several times, and identical results are listed once.
@@ -60,6 +62,8 @@ type HostFacts struct {
 	BuiltClusters []ID `json:"built,omitempty"`
 	// BuiltRevision is the highest revision at which one of those clusters began.
 	BuiltRevision int64 `json:"builtRevision,omitempty"`
+	// Cases has the latest recoveries and repairs that are mirrored on this host.
+	Cases []CaseRecord `json:"cases,omitempty"`
 	// Witnesses lists the revisions recorded outside etcd.
 	Witnesses []WitnessFacts `json:"witnesses,omitempty"`
 	// ClientProblem describes a problem with the certificate, key or CA that Salvor uses to query this

@@ -71,6 +71,9 @@ type CopyFacts struct {
 	Stray bool `json:"stray,omitempty"`
 	// Bare is true if it is only the "member" subdirectory of a data dir, under any name.
 	Bare bool `json:"bare,omitempty"`
+	// Successor is set if a case has moved the directory aside or has built it. It is the first revision
+	// of the cluster that this case has built.
+	Successor int64 `json:"successor,omitempty"`
 	// Hazards is what the objects in its db show, such as their age and their cluster.
 	Hazards Known[Hazards] `json:"hazards,omitzero"`
 }

@@ -228,5 +228,12 @@ func (d DataDir) WALMatchesDB() bool {
 	return true
 }
 
+// HasWrites reports whether a client may have written to the data. A member that starts on an
+// empty directory creates files without any.
+func (d DataDir) HasWrites() bool {
+	unreadable := d.State == DirData && (!d.DB.OK || !d.Log.OK)
+	return unreadable || d.DB.Value.Revision > 1 || d.Log.Value.Writes > 0
+}
+
 // LargeDB is the size in bytes above which a recovery avoids copying a db.
 const LargeDB = 100 << 20

@@ -109,7 +109,7 @@ func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval
 		return "accepted by flag: " + accepted, nil
 	}
 	if prompt := jobs.PromptOf(ctx); prompt != nil {
-		return "accepted in the web console: " + accepted, confirmInBrowser(ctx, prompt, p)
+		return "accepted in the web console: " + accepted, confirmInBrowser(ctx, prompt, p, confirmations(p))
 	}
 	if !ui.Interactive() || approval.Preapproved() {
 		if p.RestoresCA() {
@@ -123,6 +123,26 @@ func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval
 		}
 	}
 	return "accepted at the terminal: " + accepted, nil
+}
+
+// ConfirmContinuation shows the plan of an interrupted case, and asks whether to finish it. Its loss
+// was approved when the case began, so --yes is enough.
+func ConfirmContinuation(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval) error {
+	if out := TextOut(ui); out != nil {
+		if err := report.Plan(out, p, ui.Style()); err != nil {
+			return err
+		}
+	}
+	yes := confirmation{"yes", i18n.New("ask.type-continue", "This plan was approved before. Run its remaining steps? Type yes: ")}
+	switch prompt := jobs.PromptOf(ctx); {
+	case approval.Preapproved():
+		return nil
+	case prompt != nil:
+		return confirmInBrowser(ctx, prompt, p, []confirmation{yes})
+	case !ui.Interactive():
+		return i18n.WithHint(console.ErrDeclined, "to finish case %s without a prompt, add --yes", p.Case)
+	}
+	return ui.Confirm(ctx, yes.want, yes.question)
 }
 
 // confirmation is a question, and the word that the operator must type.

@@ -10,8 +10,8 @@ import (
 )
 
 // confirmInBrowser asks the terminal's questions through the web console that started this process.
-func confirmInBrowser(ctx context.Context, prompt *jobs.Prompt, p plan.Plan) error {
-	proposal, all := jobs.Proposal{Plan: p}, confirmations(p)
+func confirmInBrowser(ctx context.Context, prompt *jobs.Prompt, p plan.Plan, all []confirmation) error {
+	proposal := jobs.Proposal{Plan: p}
 	for _, c := range all {
 		proposal.Questions = append(proposal.Questions, c.question)
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/workflow"
-	"github.com/salvor-project/salvor/internal/workflow/cases"
 	"github.com/salvor-project/salvor/internal/workflow/certificates"
 )
 
@@ -69,7 +68,7 @@ func Code(err error) int {
 		return Unseen
 	case errors.Is(err, plan.ErrNoCandidate):
 		return NoCandidate
-	case errors.Is(err, workflow.ErrStale), errors.Is(err, cases.ErrClosed):
+	case errors.Is(err, workflow.ErrStale), errors.Is(err, workflow.ErrClosed):
 		return Stale
 	case errors.Is(err, workflow.ErrVerdict), errors.Is(err, workflow.ErrUnproven), errors.Is(err, ErrLogUnproven):
 		return Verdict

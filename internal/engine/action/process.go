@@ -1,6 +1,8 @@
 package action
 
 import (
+	"time"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
@@ -11,6 +13,8 @@ type Stopped struct {
 	// Idle is true if the systemd unit was not running when the step began, so a rollback has nothing
 	// to restart.
 	Idle bool `json:"idle,omitempty"`
+	// At is a time by the host's clock at which the member was down. A resume compares its files with it.
+	At time.Time `json:"at,omitzero"`
 }
 
 // KindStopMember is the Kind of StopMember.

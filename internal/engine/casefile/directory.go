@@ -31,10 +31,13 @@ type Directory struct{ Dir string }
 // Name returns the case's name, which is the name of its directory.
 func (f Directory) Name() string { return filepath.Base(f.Dir) }
 
+// nameTime is the layout of the time with which a case's name begins.
+const nameTime = "20060102-150405"
+
 // NewName builds a case name from a time, a cluster name and a random suffix, such as
 // "20261121-031502-prod-k3f9".
 func NewName(at time.Time, clusterName, random string) string {
-	return fmt.Sprintf("%s-%s-%s", at.UTC().Format("20060102-150405"), safeFileName(clusterName), random)
+	return fmt.Sprintf("%s-%s-%s", at.UTC().Format(nameTime), safeFileName(clusterName), random)
 }
 
 // safeFileName reduces s to at most 24 characters that are safe in a file name on every system.
@@ -125,32 +128,42 @@ type Case struct {
 
 // Load reads the whole case.
 func (f Directory) Load() (Case, error) {
-	c := Case{Name: f.Name()}
-	var err error
-	if c.Facts, err = readOptional[cluster.Facts](f, FactsFile); err != nil {
-		return c, err
-	}
-	if c.Diagnosis, err = readOptional[diagnose.Diagnosis](f, DiagnosisFile); err != nil {
-		return c, err
-	}
-	if c.Plan, err = readOptional[plan.Plan](f, PlanFile); err != nil {
-		return c, err
-	}
-	if c.Verdict, err = readOptional[Verdict](f, VerdictFile); err != nil {
-		return c, err
-	}
-	c.Journal, err = ReadJournal(f.Path(JournalFile))
-	return c, err
+	return parse(f.Name(), f.Dir, func(name string) ([]byte, error) { return os.ReadFile(f.Path(name)) })
 }
 
-func readOptional[T any](f Directory, name string) (*T, error) {
-	var v T
-	err := f.Read(name, &v)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return nil, nil
-	case err != nil:
-		return nil, err
+// Documents holds the files of a case by name, such as those of a mirror.
+type Documents map[string][]byte
+
+// Parse decodes the documents of the case with the given name.
+func (d Documents) Parse(name string) (Case, error) {
+	return parse(name, name, func(file string) ([]byte, error) {
+		if b, ok := d[file]; ok {
+			return b, nil
+		}
+		return nil, fs.ErrNotExist
+	})
+}
+
+// parse decodes the files that read returns. dir names their place in errors.
+func parse(name, dir string, read func(file string) ([]byte, error)) (Case, error) {
+	c := Case{Name: name}
+	for _, doc := range []struct {
+		file string
+		into any
+	}{{FactsFile, &c.Facts}, {DiagnosisFile, &c.Diagnosis}, {PlanFile, &c.Plan}, {VerdictFile, &c.Verdict}, {JournalFile, nil}} {
+		b, err := read(doc.file)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+		case err != nil:
+			return c, i18n.Errorf("read case: %w", err)
+		case doc.file == JournalFile:
+			c.Journal, _, err = parseJournal(filepath.Join(dir, doc.file), b)
+			return c, err
+		default:
+			if err := json.Unmarshal(b, doc.into); err != nil {
+				return Case{Name: name}, i18n.Errorf("read case: %s: %w", filepath.Join(dir, doc.file), err)
+			}
+		}
 	}
-	return &v, nil
+	return c, nil
 }

@@ -44,6 +44,8 @@ type Entry struct {
 	Seq int64 `json:"seq"`
 	// At is the time by the coordinator's clock.
 	At time.Time `json:"at"`
+	// After is set on a "began" entry if an earlier case began later than At, by its coordinator's clock.
+	After time.Time `json:"after,omitzero"`
 	// Plan is the plan's ID.
 	Plan  string      `json:"plan"`
 	Event Event       `json:"event"`
@@ -56,6 +58,8 @@ type Entry struct {
 	Error  string          `json:"error,omitempty"`
 	// ErrorText is Error as a translatable message. It may be absent; see Explain.
 	ErrorText i18n.Text `json:"errorText,omitzero"`
+	// Interrupted is true on an "ended" entry if the run was canceled, so that its error is no step's fault.
+	Interrupted bool `json:"interrupted,omitempty"`
 	// By is who started the run or approved the plan, as "USER@HOST".
 	By string `json:"by,omitempty"`
 	// Note is what was approved, or why a step was skipped.

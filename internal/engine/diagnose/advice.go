@@ -14,6 +14,7 @@ import (
 // The actions that advice allows or forbids. Their names are stable.
 const (
 	ActRestore       = "restore-snapshot"
+	ActResume        = "resume-case"
 	ActStart         = "start-members"
 	ActReplace       = "replace-member"
 	ActRejoin        = "join-anew"

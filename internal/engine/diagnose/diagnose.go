@@ -47,7 +47,8 @@ func Diagnose(f cluster.Facts) Diagnosis {
 }
 
 // conclude derives the summary, the advice and the next step from the first of these that applies: a
-// running upgrade, a broken link that Salvor repairs, the state of etcd, a broken link that only symptoms describe, the root cause.
+// running upgrade, an interrupted case, a broken link that Salvor repairs, the state of etcd, a broken link that only symptoms
+// describe, the root cause.
 func conclude(v view.Cluster, d Diagnosis) Diagnosis {
 	d.Allowed, d.Forbidden = advice(v, d)
 	if v.Facts.Config.Embedded() {
@@ -55,6 +56,9 @@ func conclude(v view.Cluster, d Diagnosis) Diagnosis {
 	}
 	if d.AwaitsUpgrade() {
 		return awaitUpgrade(v, d)
+	}
+	if c := v.Facts.Unfinished; c.Continues() {
+		return continueCase(c, d)
 	}
 	step := withFilesAndAddresses(v, d, etcdStep(v, d))
 	d.Outages = outages(v, d, step)

@@ -15,8 +15,8 @@ import (
 // etcdStep returns the step that the state of etcd calls for: a plan, or a missing fact. It is zero if
 // there is neither, so that the cause decides.
 func etcdStep(v view.Cluster, d Diagnosis) Step {
-	if rules.Has(d.Findings, rules.LeftDisabled) {
-		return planStep(VerbResume) // a case is open, and a new one would start from its half-finished state
+	if s := caseStep(v, d); s.Kind != "" {
+		return s
 	}
 	if s := serverStep(v, d); s.Kind != "" {
 		return s
@@ -64,7 +64,7 @@ func sourceStep(v view.Cluster, d Diagnosis) Step {
 // namingStep returns the command that uses a source.
 func namingStep(v view.Cluster, d Diagnosis, c selection.Candidate) Step {
 	switch {
-	case c.Kind == selection.FromQuorum && slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Outvoted }):
+	case c.Kind == selection.FromQuorum && d.HasOutvotedMember():
 		return planStep(VerbRecover, "--hash", "--source", c.ID)
 	case c.Kind == selection.FromQuorum, c.Kind == selection.FromDisks, d.rebuilds() && len(v.Replaced()) == 0:
 		return planStep(VerbRecover, "--source", c.ID)
@@ -130,7 +130,7 @@ func (d Diagnosis) retryStep() Step {
 
 // withFilesAndAddresses makes a step repair lost files and changed addresses, unless another decision comes first.
 func withFilesAndAddresses(v view.Cluster, d Diagnosis, s Step) Step {
-	caseOpen := rules.Has(d.Findings, rules.LeftDisabled)
+	caseOpen := s.Salvor.Verb == VerbResume
 	// No plan can start a member without its node's files, but a lost quorum can be recovered without
 	// a node that was reset.
 	host, repairable := repairableNode(v, d.Findings)

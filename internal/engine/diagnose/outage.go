@@ -47,6 +47,8 @@ func (d Diagnosis) HasQuorum() bool {
 // Name names the incident in a few words. It is the zero Text if the scenario's name does that.
 func (d Diagnosis) Name() i18n.Text {
 	switch {
+	case d.Continues():
+		return i18n.Textf("a recovery is unfinished")
 	case d.Scenario == Healthy && d.HasWarnings():
 		return i18n.Textf("serving, with warnings")
 	case len(d.Outages) == 0:

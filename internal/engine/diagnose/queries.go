@@ -1,6 +1,8 @@
 package diagnose
 
 import (
+	"slices"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
@@ -82,4 +84,9 @@ func HazardsOf(f cluster.Facts, c selection.Candidate) cluster.Hazards {
 // HasOnlySetupProblems reports whether the nodes' files can be changed, because etcd needs no plan first.
 func HasOnlySetupProblems(f cluster.Facts, d Diagnosis) bool {
 	return d.Scenario == Healthy || onlySetupIsBroken(newView(f), d)
+}
+
+// HasOutvotedMember reports whether a member serves other data than all the others.
+func (d Diagnosis) HasOutvotedMember() bool {
+	return slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Outvoted })
 }

@@ -40,6 +40,8 @@ const (
 	AllBackups Kind = "all-backups"
 	// Bucket adds the snapshots that the servers have uploaded to S3.
 	Bucket Kind = "bucket"
+	// UnfinishedCase reads the case that has stopped before its last step, and compares it with the hosts.
+	UnfinishedCase Kind = "unfinished-case"
 	// SourceExists checks a source for which no plan will be made.
 	SourceExists Kind = "source-exists"
 	// Copy copies a backup, a recovery point or a local file to a host.
@@ -94,6 +96,11 @@ type State struct {
 	Diagnosis diagnose.Diagnosis
 	// Plan is the plan for these facts. It is zero if there is none.
 	Plan plan.Plan
+	// Rechecks is true if the facts are compared with those of a case, so no other case matters. OnlyData is
+	// true if only the copies of the data are compared.
+	Rechecks, OnlyData bool
+	// Continues is true if the recovery finishes an interrupted case, and so needs no plan.
+	Continues bool
 	// Waited is how often Evidence was fetched.
 	Waited int
 	// Tried lists the needs that were fetched, successfully or not.
@@ -102,12 +109,18 @@ type State struct {
 
 // Next returns the first need that has not been tried. It reports false if nothing is missing.
 func Next(s State) (Need, bool) {
+	if s.Continues {
+		return Need{}, false
+	}
 	var checks []func() Need
 	switch s.Goal {
 	case ForDiagnosis:
-		checks = []func() Need{s.backups, s.bucket, s.comparison, s.suspects}
+		checks = []func() Need{s.backups, s.unfinishedCase, s.bucket, s.comparison, s.suspects}
+		if s.OnlyData {
+			checks = []func() Need{s.backups}
+		}
 	case ForRecovery:
-		checks = []func() Need{s.earlierSetup, s.outageWorkers, s.evidence, s.backups, s.bucket, s.comparison, s.sourceOnHost, s.plainSource, s.apiServers, s.workers, s.workerSetup,
+		checks = []func() Need{s.earlierSetup, s.backupsForCase, s.unfinishedCase, s.outageWorkers, s.evidence, s.backups, s.bucket, s.comparison, s.sourceOnHost, s.plainSource, s.apiServers, s.workers, s.workerSetup,
 			s.recordedRevision, s.quarantine, s.suspects, s.deletedObjects}
 	case ForPlan:
 		checks = []func() Need{s.recordedRevision, s.quarantine}
@@ -126,7 +139,7 @@ func (s *State) Observed(f cluster.Facts) {
 	f.WorkersSought = s.Facts.WorkersSought
 	s.Facts = f
 	s.Tried = slices.DeleteFunc(slices.Clone(s.Tried), func(n Need) bool {
-		return slices.Contains([]Kind{LiveRevision, NewestBackup, AllBackups, Bucket, Comparison, RecordedRevision, Evidence, Suspects}, n.Kind)
+		return slices.Contains([]Kind{LiveRevision, NewestBackup, AllBackups, UnfinishedCase, Bucket, Comparison, RecordedRevision, Evidence, Suspects}, n.Kind)
 	})
 }
 
@@ -141,6 +154,19 @@ func needIf(needed bool, kind Kind) Need {
 func (s State) lacksData() bool {
 	level := s.Diagnosis.Level.Data
 	return level == diagnose.D2 || level == diagnose.D3 || s.Diagnosis.Replaced()
+}
+
+func (s State) unfinishedCase() Need {
+	c, found := s.Facts.Cases().Unfinished()
+	return needIf(found && !c.Running && !s.Rechecks, UnfinishedCase)
+}
+
+// backupsForCase lists the backups early, because a later one keeps an unfinished case from being resumed.
+func (s State) backupsForCase() Need {
+	if s.unfinishedCase().Kind == "" {
+		return Need{}
+	}
+	return s.backups()
 }
 
 func (s State) bucket() Need {

@@ -97,6 +97,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	if err := cmp.Or(b.plan.checkMovedDirs(f), b.plan.checkStartup(f), b.plan.checkWritable(d), b.plan.checkAuth(f, d)); err != nil {
 		return Plan{}, err
 	}
+	b.plan.Earlier = b.earlierAttempts()
 	b.addUndeleteCommands()
 	b.noteUncheckedPods()
 	if b.plan.Expect.BuiltBy != "" {
@@ -123,9 +124,9 @@ func checkScenario(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 		return ErrHealthy
 	case diagnose.Degraded:
 		// A degraded cluster is left alone, unless a learner only needs promoting, a flag or a node's registration
-		// needs correcting, a db was deleted, or the operator has chosen the quorum's data over a diverged member's.
+		// needs correcting, a db was deleted, a case has left components disabled, or the operator has chosen the quorum's data over a diverged member's.
 		replaceDiverged := c.Source == "quorum" && (len(membersWithExtraWrites(d)) > 0 || outvotedMember(d) != "")
-		if onlyNeedsPromotion(d) || onlyForceFlagLeft(d) || d.OnlyRegistrationBroken() || d.ServesFromDeletedDB() || replaceDiverged {
+		if onlyNeedsPromotion(d) || onlyForceFlagLeft(d) || d.OnlyRegistrationBroken() || d.ServesFromDeletedDB() || d.LeftDisabledForGood() || replaceDiverged {
 			return nil
 		}
 		return WithSummary(ErrRefused, d)

@@ -21,10 +21,13 @@ func wasFetched(path, caseName string) bool {
 
 // Cleanup returns a plan that deletes what p left behind: the directories that it moved aside and
 // the images in its case directories. This makes a rollback impossible, so the caller must make sure
-// that the case has passed verification.
+// that the cluster has passed verification.
 func Cleanup(p Plan, c Choices) (Plan, error) {
 	b := &builder{inputs: inputs{facts: cluster.Facts{Config: p.Config}, choices: Choices{Case: p.Case}},
 		plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Task: p.Task, Config: p.Config, Basis: p.ID, Loss: cleanupLoss(p)}}
+	if c.Overtaken && p.HasStep(action.KindSetAside) {
+		b.plan.Loss = selection.Loss{Revisions: cluster.Unknown[int64]("the cluster no longer runs on this case's data, so the old files may have writes that it lacks")}
+	}
 	for _, s := range p.Steps {
 		b.discardLeftovers(s)
 	}

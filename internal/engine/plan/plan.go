@@ -38,6 +38,8 @@ type Plan struct {
 	Source selection.Candidate `json:"source"`
 	// Loss is the data that running the plan will lose.
 	Loss selection.Loss `json:"loss"`
+	// Earlier lists the unfinished cases that this plan supersedes, oldest first.
+	Earlier []Attempt `json:"earlier,omitempty"`
 	// UncheckedPods explains why the plan may terminate running pods that Loss does not list.
 	UncheckedPods i18n.Text `json:"uncheckedPods,omitzero"`
 	// Downgrade is present if the plan returns the control plane to the version of a backup.
@@ -142,6 +144,12 @@ type Choices struct {
 	Undo ObjectUndo
 	// NoCanary omits the canary pods after a restore.
 	NoCanary bool
+	// Attempts are the unfinished cases that a recovery supersedes.
+	Attempts []Attempt
+	// Overtaken is true for the cleanup of a case if the cluster has gone on without its data.
+	Overtaken bool
+	// Current is the state in which a rollback finds the cluster.
+	Current Current
 	// Warnings are added to the plan's own.
 	Warnings []i18n.Text
 }
@@ -216,6 +224,15 @@ func (p Plan) Hosts() []string {
 func (p Plan) OnlyStarts() bool {
 	movesData := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Action.Traits().Empties+s.Action.Traits().Fills != "" })
 	return p.Scenario == diagnose.Stopped && p.Task == "" && p.Undoes == "" && !movesData
+}
+
+// DependsOnDiagnosis reports whether the plan is a recovery, a repair or the rollback of a recovery, and
+// so is right only for the state that it was made for. The steps of any other plan check the hosts themselves.
+func (p Plan) DependsOnDiagnosis() bool {
+	if p.Undoes != "" {
+		return p.Task == "" && cluster.IsRollbackOf(p.Case, p.Undoes)
+	}
+	return p.Task.IsIncident()
 }
 
 // HasStep reports whether any step is of one of the given kinds.

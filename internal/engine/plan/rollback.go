@@ -8,7 +8,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/action"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // ErrIrreversible is returned for a case that cannot be rolled back, usually because it changed a live
@@ -34,7 +33,8 @@ const (
 // Rollback returns a plan that restores the directories that p moved aside and the files whose
 // addresses it changed, and restarts what it stopped. effects says which steps of p took effect,
 // as checked on the hosts and not only in the journal. The plan stops members and API servers
-// only on reachable hosts where p stopped, moved or started something.
+// only on reachable hosts where p stopped, moved or started something, and no member that runs on
+// files that p has not changed.
 func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Plan, error) {
 	for _, s := range p.Steps {
 		if effects[s.ID] != EffectNone && s.Action.Risk() == action.RiskHigh {
@@ -44,14 +44,15 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 	if p.Task != "" {
 		return rollbackTask(p, effects, c)
 	}
-	b := undoer{&builder{inputs: inputs{facts: f, choices: c}, plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Config: p.Config, Basis: p.ID,
-		Loss: selection.Loss{Revisions: cluster.Unknown[int64]("writes since the recovery, if there were any, are moved aside with their data dirs")}}}}
+	b := undoer{&builder{inputs: inputs{facts: f, choices: c}, plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Config: p.Config, Basis: p.ID}}}
 	if err := b.checkOldFilesExist(p, effects); err != nil {
 		return Plan{}, err
 	}
-	if !installedData(p, effects) {
-		b.plan.Loss = lossless()
+	loss, err := b.rollbackLoss(p, effects)
+	if err != nil {
+		return Plan{}, err
 	}
+	b.plan.Loss = loss
 	b.onlyHosts = p.affectedHosts()
 	if len(b.onlyHosts) == 0 && !p.readdresses() {
 		return Plan{}, i18n.Errorf("case %s %w: it did not stop, move or disable anything", p.Case, ErrIrreversible)
@@ -60,8 +61,14 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 	if len(members) == 0 && len(b.onlyHosts) > 0 {
 		return Plan{}, i18n.Errorf("roll back %s: none of the hosts that it changed is reachable", p.Case)
 	}
+	untouched := len(p.Config.Members) - len(members)
 	members = slices.DeleteFunc(members, func(m cluster.Member) bool { return b.stillRunsOnDeletedFiles(p, m, effects) })
-	stops := b.disableControlPlane(b.undoInCluster(p, effects)...)
+	running := slices.DeleteFunc(slices.Clone(members), func(m cluster.Member) bool { return !b.keepsRunning(p, m, effects) })
+	members = slices.DeleteFunc(members, func(m cluster.Member) bool { return containsMember(running, m.Name) })
+	stops := b.undoInCluster(p, effects)
+	if anyMoved := slices.ContainsFunc(members, func(m cluster.Member) bool { return p.movesBack(m, effects) }); anyMoved || len(running) == 0 {
+		stops = b.disableControlPlane(stops...)
+	}
 	if len(members) > 0 {
 		stops = b.stopAll(members, stops...)
 	}
@@ -74,7 +81,8 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 		}
 	}
 	members = b.withoutNewClusters(p, members, effects)
-	returning := b.membersToRestart(p, members, effects)
+	returning := slices.Concat(running, b.membersToRestart(p, members, effects)) // a running member's start only enables it
+	b.warnOfLostQuorum(untouched + len(returning))
 	startsTried := slices.Concat(restored, b.beforeAPIServers, b.startSequentially(returning, restored, ""))
 	b.restoreManifests(p, effects)
 	b.startAtOldAddresses(p)

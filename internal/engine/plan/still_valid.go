@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // StillValid reports whether a plan that was built from the facts before may still run, given the
@@ -55,4 +56,19 @@ func losesNoMore(approved, current Plan) bool {
 		return true // any loss was accepted
 	}
 	return loss.Revisions.OK && loss.ToAccept() <= shown.ToAccept() && loss.SeparateWrites <= shown.SeparateWrites && (loss.Proven || !shown.Proven)
+}
+
+// CurrentLoss returns what a saved plan loses according to a later diagnosis. That differs from Loss only
+// for the rewind of a cluster that has kept serving.
+func (p Plan) CurrentLoss(d diagnose.Diagnosis) selection.Loss {
+	now, listed := selection.First(d.Candidates, func(c selection.Candidate) bool { return c.ID == p.Source.ID })
+	if !listed || p.Loss.Revisions.OK || !d.HasQuorum() || !p.Source.Stored() {
+		return p.Loss
+	}
+	loss := now.Loss.WhileServing()
+	loss.Since, loss.UnknownPods = p.Loss.Since, p.Loss.UnknownPods
+	if len(now.Loss.UnknownPods) > len(loss.UnknownPods) {
+		loss.UnknownPods = now.Loss.UnknownPods
+	}
+	return loss
 }

@@ -66,7 +66,9 @@ func (b *briefDiagnosis) cuts(s *screen) []func() {
 
 func (b *briefDiagnosis) draw(s *screen) {
 	b.drawHead(s)
-	b.drawFindings(s, b.alarms())
+	if !b.d.Continues() { // the findings would describe the case's own half-done work
+		b.drawFindings(s, b.alarms())
+	}
 	b.drawUnknown(s)
 	s.upgrade(b.d.Upgrade, b.d.Step)
 	if b.sourcesMatter() {
@@ -89,7 +91,9 @@ func (b *briefDiagnosis) draw(s *screen) {
 }
 
 func (b *briefDiagnosis) drawSituation(s *screen) {
-	b.drawHead(s)
+	if b.drawHead(s); b.d.Continues() {
+		return
+	}
 	b.drawFindings(s, slices.DeleteFunc(b.alarms(), func(f rules.Finding) bool {
 		if f.Code == rules.EssentialsMissing && b.d.Replaced() { // it describes the empty cluster
 			return true
@@ -226,7 +230,9 @@ func (b *briefDiagnosis) hasChoice() bool {
 	return len(b.d.Candidates) > 1 && !c.Loss.None()
 }
 
-func (b *briefDiagnosis) sourcesMatter() bool { return b.d.Level.Data != diagnose.D0 || b.hasChoice() }
+func (b *briefDiagnosis) sourcesMatter() bool {
+	return !b.d.Continues() && (b.d.Level.Data != diagnose.D0 || b.hasChoice())
+}
 
 // bestSources returns the recommended source, and the best of the others.
 func (b *briefDiagnosis) bestSources() []selection.Candidate {

@@ -73,6 +73,9 @@ func OutlineDiagnosis(d diagnose.Diagnosis, f cluster.Facts, o Options) Diagnosi
 	}
 	for _, g := range o.causesWithSymptoms(d) {
 		switch {
+		case d.Continues() && g.Code == rules.CaseUnfinished:
+			out.Cause = &g
+		case d.Continues(): // it describes the case's own half-done work
 		case d.Cause != nil && g.Code == d.Cause.Code:
 			out.Cause = &g
 		case g.Mark == MarkNone && len(g.Symptoms) == 0:

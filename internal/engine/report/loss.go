@@ -26,7 +26,7 @@ func (o Options) planLoss(p plan.Plan) (Mark, string) {
 	if p.OverwritesFiles() {
 		return MarkBad, o.text(i18n.Textf("Files in existing PVCs are overwritten. Changes to them since the backup are lost."))
 	}
-	return lossMark(p.Loss), o.lossText(p.Loss)
+	return o.withCarriedLoss(p, lossMark(p.Loss), o.lossText(p.Loss))
 }
 
 // lossText describes a loss in full sentences, including any uncertainty about it.

@@ -35,6 +35,7 @@ func (s *screen) fullPlan(p plan.Plan) {
 	if !p.MayLoseIndirectly() && p.Task != plan.TaskCanary || p.OverwritesFiles() {
 		s.item(o.planLoss(p))
 	}
+	s.supersedes(p)
 	s.otherHistories(p.Loss, cluster.MaxHazardNames)
 	s.lostItems(o.lossSample(p.Loss))
 	s.lostItems(o.lossRunning(p.Loss, podsOnScreen))

@@ -49,6 +49,7 @@ func (b *briefPlan) draw(s *screen) {
 	b.drawLoss(s)
 	b.drawIrreversible(s)
 	s.undoes(p)
+	s.supersedes(p)
 	b.drawHazards(s)
 	important := slices.DeleteFunc(warnings(p), isNotice)
 	for _, text := range o.condensed(important, b.warnings, o.abridged) {

@@ -86,7 +86,7 @@ func TestResumeRechecksUntouchedPlan(t *testing.T) {
 	x, stale := twoHosts(t), errors.New("stale")
 	r := x.runner()
 	x.asResume(r)
-	r.Recheck = func(context.Context) error { return stale }
+	r.Recheck = func(context.Context, bool) error { return stale }
 	if err := r.Run(t.Context(), x.p); !errors.Is(err, stale) {
 		t.Errorf("got %v and moved %q, want the error of Recheck", err, x.moved())
 	}

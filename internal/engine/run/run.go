@@ -26,9 +26,11 @@ type Runner struct {
 	// Accepted is what the operator approved. It is journaled once the locks are held. It is empty for
 	// a resume, whose journal already has it.
 	Accepted string
-	// Recheck, if not nil, observes the cluster again and returns an error if the plan is stale. It is
-	// called with the locks held, and only if no step has changed anything yet.
-	Recheck func(context.Context) error
+	// Recheck, if not nil, observes the cluster again and returns an error if the plan must no longer run. It is
+	// called with the locks held, before any step. begun is true if an earlier run may have changed a host.
+	Recheck func(ctx context.Context, begun bool) error
+	// After is when the last case that this one knows of began.
+	After time.Time
 	// Workers connects to the unlisted workers among some nodes, and locks them. It returns a configuration
 	// that includes them. Only a plan with action.RestartWorkers needs it.
 	Workers func(context.Context, []cluster.StoredNode) ([]*rpc.Host, cluster.Config)
@@ -71,8 +73,7 @@ type Update struct {
 	Err         error
 }
 
-// Stopped is the error for a run that ended before its plan was complete. Nothing is lost, and the
-// case can be resumed.
+// Stopped is the error for a run that ended before its plan was complete. The case can be resumed.
 type Stopped struct {
 	// Case is the path of the case directory.
 	Case string
@@ -103,9 +104,9 @@ func (s *Stopped) Hint() i18n.Text {
 	}
 	dir := cmdline.QuoteShell(s.Case)
 	if s.IsUndo {
-		return i18n.Textf("nothing is lost: fix the cause, then run `salvor case resume %s`", dir)
+		return i18n.Textf("fix the cause, then run `salvor case resume %s`", dir)
 	}
-	return i18n.Textf("nothing is lost: fix the cause, then run `salvor case resume %s` (or `salvor case rollback %s`)", dir, dir)
+	return i18n.Textf("fix the cause, then run `salvor case resume %s` (or `salvor case rollback %s`)", dir, dir)
 }
 
 // ErrUnsure is returned when only the operator can determine whether a step took effect.
@@ -136,8 +137,8 @@ func (r *Runner) Run(ctx context.Context, p plan.Plan) error {
 	}
 	r.journal = journal
 	defer journal.close()
-	if r.Recheck != nil && !journal.changedHosts {
-		if err := r.Recheck(ctx); err != nil {
+	if r.Recheck != nil {
+		if err := r.Recheck(ctx, journal.changedHosts); err != nil {
 			return err
 		}
 	}
@@ -149,13 +150,17 @@ func (r *Runner) Run(ctx context.Context, p plan.Plan) error {
 			return err
 		}
 	}
-	if err := journal.write(ctx, casefile.Entry{Plan: p.ID, Event: casefile.EventBegan, By: r.By}); err != nil {
+	began := casefile.Entry{Plan: p.ID, Event: casefile.EventBegan, By: r.By}
+	if r.After.After(time.Now()) {
+		began.After = r.After
+	}
+	if err := journal.write(ctx, began); err != nil {
 		return err
 	}
 	if err = r.recheckDoneSteps(ctx, begun, done); err == nil {
 		err = r.runSteps(ctx, done)
 	}
-	end := casefile.Entry{Plan: p.ID, Event: casefile.EventEnded}
+	end := casefile.Entry{Plan: p.ID, Event: casefile.EventEnded, Interrupted: err != nil && ctx.Err() != nil}
 	end.Error, end.ErrorText = i18n.Record(i18n.ErrorText(err))
 	return errors.Join(err, journal.write(context.WithoutCancel(ctx), end))
 }

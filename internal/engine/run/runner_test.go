@@ -131,12 +131,12 @@ func (x *fixture) moved() string {
 }
 
 // Recheck runs with all locks held. If it fails, nothing is changed or journaled. Once a step has
-// changed something, Recheck is skipped.
+// changed something, Recheck is told so.
 func TestAStalePlanTouchesNothing(t *testing.T) {
 	x := twoHosts(t)
 	stale := errors.New("stale")
 	r := x.runner()
-	r.Recheck = func(ctx context.Context) error {
+	r.Recheck = func(ctx context.Context, _ bool) error {
 		if err := x.runner().Fleet.Lock(ctx, transport.NewOwner("somebody-else")); !errors.Is(err, transport.ErrLocked) {
 			t.Errorf("Recheck ran without the locks: %v", err)
 		}
@@ -163,7 +163,12 @@ func TestAStalePlanTouchesNothing(t *testing.T) {
 	_ = r.Fleet.Close()
 	r = x.runner()
 	x.asResume(r)
-	r.Recheck = func(context.Context) error { return stale }
+	r.Recheck = func(_ context.Context, begun bool) error {
+		if !begun {
+			return stale
+		}
+		return nil
+	}
 	if err := r.Run(t.Context(), x.p); err != nil || x.moved() != "ab" {
 		t.Errorf("a resume was rechecked although the plan had already changed something: %v, moved %q", err, x.moved())
 	}

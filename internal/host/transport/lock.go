@@ -119,6 +119,9 @@ func (l *hostLock) release() {
 
 func lockPath(stateDir string) string { return filepath.Join(stateDir, "lock") }
 
+// LockedFor returns the name of the case for which this host is locked, or "".
+func LockedFor(stateDir string) string { return lockOwner(stateDir).Case }
+
 // lockOwner returns the holder of the host's lock, or the zero Owner. It does not take the lock.
 func lockOwner(stateDir string) (owner Owner) {
 	if b, err := os.ReadFile(lockPath(stateDir)); err == nil && inuse.Marked(lockPath(stateDir)) {

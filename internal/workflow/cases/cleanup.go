@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -13,35 +14,91 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/health"
 	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
 
-// PlanCleanup plans the deletion of everything that a case moved aside. It refuses if the case has
-// not passed verification, or if the cluster no longer does.
-func PlanCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) (plan.Plan, error) {
-	var v casefile.Verdict
-	if err := caseDir.Read(casefile.VerdictFile, &v); err != nil || !v.Passed {
-		return plan.Plan{}, i18n.WithHint(i18n.Errorf("case %s has not passed verification, so nothing was deleted", caseDir.Name()), "run `salvor cluster verify %s` to verify it again", cmdline.QuoteShell(caseDir.Dir))
+// PlanCleanup plans the deletion of everything that a case moved aside. It refuses unless the cluster passes verification:
+// against the case's plan, or against salvor.yaml if the cluster has gone on without the case.
+func PlanCleanup(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) (cleanup FollowUp, err error) {
+	c, err := caseDir.Load()
+	if err != nil {
+		return cleanup, err
 	}
-	if err := verifyBeforeCleanup(ctx, fleet, caseDir, p); err != nil {
-		return plan.Plan{}, err
+	c.Plan = &p
+	overtaken := false
+	if p.Task.IsIncident() {
+		now := workflow.Observe(ctx, fleet, w.ObserveTimeout(), observe.HashNone)
+		if overtaken, err = isOvertaken(ctx, fleet, c, now); err != nil {
+			return cleanup, err
+		}
+		cleanup.Seen = &now.Facts
 	}
-	return plan.Cleanup(p, plan.Choices{Case: followUpName(caseDir, "cleanup")})
+	if overtaken {
+		err = verifyCurrentCluster(ctx, w, fleet)
+	} else {
+		err = verifyBeforeCleanup(ctx, fleet, caseDir, c)
+	}
+	if err != nil {
+		return cleanup, err
+	}
+	cleanup.Plan, err = plan.Cleanup(p, plan.Choices{Case: followUpName(caseDir, "cleanup"), Overtaken: overtaken})
+	return cleanup, err
+}
+
+// isOvertaken reports whether the cluster has gone on without a case, or on other data than the case has left it.
+// It fails while a later case is unfinished, because that may still need the files.
+func isOvertaken(ctx context.Context, fleet *rpc.Fleet, c casefile.Case, now workflow.Observation) (bool, error) {
+	history, own := now.Facts.Cases(), c.Record()
+	if open, found := history.Unfinished(); found && open.Name != c.Name && open.Began.After(own.Began) && open.BuiltRevision > 0 {
+		return false, i18n.WithHint(i18n.Errorf("the later case %s is unfinished, so nothing was deleted", open.Name), "`salvor diagnose` shows what the cluster needs now")
+	}
+	if history.SupersededBy(own) != "" || history.RebuiltAfter(own) != "" {
+		return true, nil
+	}
+	if own.Finished {
+		expected := cmp.Or(workflow.ProgressOf(ctx, fleet, *c.Plan, c.Journal).Built, c.Plan.Expect.ClusterID)
+		return expected != 0 && now.Diagnosis.ClusterID.Value != expected, nil
+	}
+	return !workflow.ChangedData(ctx, fleet, c, now).IsZero(), nil
+}
+
+// verifyCurrentCluster requires that the cluster in salvor.yaml, or else the one in fleet, is healthy.
+func verifyCurrentCluster(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) error {
+	if cfg, err := w.Config(); err == nil && sameCluster(cfg, fleet.Config) {
+		if fleet, err = w.Fleet(cfg); err != nil {
+			return err
+		}
+		defer fleet.Close()
+	}
+	v := health.Verify(ctx, fleet)
+	if !v.Passed && !workflow.FailsOnly(v, "nodes", "endpoints", "load-balancer") {
+		return i18n.WithHint(i18n.Errorf("%w, so nothing was deleted", workflow.ErrVerdict), "`salvor diagnose` shows what the cluster needs now")
+	}
+	return ctx.Err()
 }
 
 // verifyBeforeCleanup verifies the case again before anything is deleted. The stored verdict may
 // be old, and the case may since have been rolled back in whole or in part. Failed checks of nodes,
 // endpoints and the load balancer are ignored, because they say nothing about the data.
-func verifyBeforeCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) error {
-	if p.Task != "" {
+func verifyBeforeCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, c casefile.Case) error {
+	p, dir := *c.Plan, cmdline.QuoteShell(caseDir.Dir)
+	verifiedBelow := c.Verdict == nil && p.Task == "" && casefile.Ended(c.Journal) // a mirror has no verdict
+	switch {
+	case c.Verdict == nil && casefile.Begun(c.Journal) && !casefile.Ended(c.Journal):
+		return i18n.WithHint(i18n.Errorf("case %s has not passed verification, so nothing was deleted", c.Name), "continue with `salvor case resume %s`", dir)
+	case !verifiedBelow && (c.Verdict == nil || !c.Verdict.Passed):
+		return i18n.WithHint(i18n.Errorf("case %s has not passed verification, so nothing was deleted", c.Name), "run `salvor cluster verify %s` to verify it again", dir)
+	case p.Task != "":
 		return nil // a task only moves copies aside, and later plans may have changed its files
 	}
 	v, err := workflow.VerifyUntilPassed(ctx, fleet, caseDir, p, workflow.SteadyTimeout)
 	if err == nil && !v.Passed && !workflow.FailsOnly(v, "nodes", "endpoints", "load-balancer") {
-		return i18n.WithHint(i18n.Errorf("%w, so nothing was deleted", workflow.ErrVerdict), "`salvor cluster verify %s` shows the failed checks; `salvor diagnose` shows what the cluster needs now", cmdline.QuoteShell(caseDir.Dir))
+		return i18n.WithHint(i18n.Errorf("%w, so nothing was deleted", workflow.ErrVerdict), "`salvor cluster verify %s` shows the failed checks; `salvor diagnose` shows what the cluster needs now", dir)
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package cases
 import (
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -25,8 +26,14 @@ func recovered(t *testing.T) *fixture {
 	f := newFixture(t)
 	f.now = stories.Serving()
 	f.plan.Expect.Checks = []plan.Check{plan.CheckLeader, plan.CheckMembers, plan.CheckClusterID} // these need only facts
-	f.journal(f.dir, f.built(servingClusterID()))
+	f.journal(f.dir, began(), f.built(servingClusterID()), ended())
 	return f
+}
+
+func (f *fixture) planCleanup() (plan.Plan, error) {
+	w := &workflow.Workflow{Config: func() (cluster.Config, error) { return cluster.Config{}, fs.ErrNotExist }}
+	cleanup, err := PlanCleanup(f.t.Context(), w, f.fleet(), f.dir, f.plan)
+	return cleanup.Plan, err
 }
 
 // deleted returns what a plan deletes, as HOST:PATH.
@@ -45,9 +52,7 @@ func TestPlanCleanupRequiresPassedVerdict(t *testing.T) {
 		task    plan.Task
 		verdict any
 	}{
-		"no verdict":             {},
 		"failed verdict":         {verdict: casefile.Verdict{}},
-		"partly decoded verdict": {verdict: map[string]any{"passed": true, "checks": "damaged"}},
 		"task without a verdict": {task: plan.TaskCertificates},
 		"task that failed":       {task: plan.TaskCertificates, verdict: casefile.Verdict{}},
 	} {
@@ -58,7 +63,7 @@ func TestPlanCleanupRequiresPassedVerdict(t *testing.T) {
 			if c.verdict != nil {
 				f.must(f.dir.Write(casefile.VerdictFile, c.verdict))
 			}
-			_, err := PlanCleanup(t.Context(), f.fleet(), f.dir, f.plan)
+			_, err := f.planCleanup()
 			checkRefused(t, err, nil, "has not passed verification")
 		})
 	}
@@ -75,13 +80,17 @@ func TestPlanCleanupVerifiesAgain(t *testing.T) {
 		err     error
 		refusal string
 	}{
-		"still healthy":               {change: func(*fixture) {}},
-		"checks unrelated to data":    {change: unconfirmed("nodes", "endpoints", "load-balancer")},
-		"task is not verified again":  {change: func(f *fixture) { f.plan.Task, f.now = plan.TaskCertificates, lostQuorum() }},
-		"nodes and another check":     {unconfirmed("nodes", "api-objects"), workflow.ErrVerdict, nothingDeleted},
-		"quorum lost again":           {func(f *fixture) { f.now = lostQuorum() }, workflow.ErrVerdict, nothingDeleted},
-		"host unreachable":            {func(f *fixture) { f.disconnect("hm3") }, workflow.ErrVerdict, nothingDeleted},
-		"another cluster is serving":  {func(f *fixture) { f.now = serving(otherClusterID) }, workflow.ErrVerdict, nothingDeleted},
+		"still healthy":              {change: func(*fixture) {}},
+		"checks unrelated to data":   {change: unconfirmed("nodes", "endpoints", "load-balancer")},
+		"task is not verified again": {change: func(f *fixture) { f.plan.Task, f.now = plan.TaskCertificates, lostQuorum() }},
+		"nodes and another check":    {unconfirmed("nodes", "api-objects"), workflow.ErrVerdict, nothingDeleted},
+		"quorum lost again":          {func(f *fixture) { f.now = lostQuorum() }, workflow.ErrVerdict, nothingDeleted},
+		"host unreachable":           {func(f *fixture) { f.disconnect("hm3") }, workflow.ErrVerdict, nothingDeleted},
+		"another cluster is serving": {func(f *fixture) { f.now = serving(otherClusterID) }, workflow.ErrVerdict, nothingDeleted},
+		"partly decoded verdict": {func(f *fixture) {
+			f.must(f.dir.Write(casefile.VerdictFile, map[string]any{"passed": true, "checks": "damaged"}))
+		}, nil, "read case"},
+		"a mirror has no verdict":     {change: func(f *fixture) { f.must(os.Remove(f.dir.Path(casefile.VerdictFile))) }},
 		"verification cannot be done": {func(f *fixture) { f.damage(f.dir, casefile.JournalFile) }, nil, "read journal"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -90,7 +99,7 @@ func TestPlanCleanupVerifiesAgain(t *testing.T) {
 				f := recovered(t)
 				f.must(f.dir.Write(casefile.VerdictFile, casefile.Verdict{Passed: true}))
 				c.change(f)
-				p, err := PlanCleanup(t.Context(), f.fleet(), f.dir, f.plan)
+				p, err := f.planCleanup()
 				if c.refusal != "" {
 					checkRefused(t, err, c.err, c.refusal)
 					return

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -30,12 +31,19 @@ type Line struct {
 	State string `json:"state"`
 	// Fetched lists the hosts that hold a backup fetched for this case.
 	Fetched []string `json:"fetched,omitempty"`
-	// Mirrors lists the hosts that Where names. It is empty for a local case.
+	// Mirrors lists the hosts that have a mirror of the case.
 	Mirrors []string `json:"-"`
+	// IsLocal is true if Where is a directory.
+	IsLocal bool `json:"-"`
 	// Err is the error that State holds if a host could not be queried.
 	Err error `json:"-"`
 
-	clusterName string
+	// fullestMirror is the host whose mirror has the most of the journal.
+	fullestMirror string
+	// config and record are set if the case has a plan. isIncident is true if that is not a task.
+	config     *cluster.Config
+	record     cluster.CaseRecord
+	isIncident bool
 	// unverified is set if every step of a local case is done, but its verification did not end.
 	unverified bool
 }
@@ -48,20 +56,18 @@ func List(ctx context.Context, w *workflow.Workflow) ([]Line, error) {
 		return nil, err
 	}
 	cfg, err := w.Config()
-	if errors.Is(err, fs.ErrNotExist) {
-		return lines, nil
-	}
 	if err != nil {
-		w.Progress.Print("cannot list the case mirrors on the hosts: %v", err)
-		return lines, nil
+		if !errors.Is(err, fs.ErrNotExist) {
+			w.Progress.Print("cannot list the case mirrors on the hosts: %v", err)
+		}
+		return combine(lines, nil), nil
 	}
 	fleet, err := w.Fleet(cfg)
 	if err != nil {
 		return nil, err
 	}
 	defer fleet.Close()
-	lines = append(lines, mirrors(ctx, fleet.Hosts())...)
-	return withFetched(lines, fetchedBackups(ctx, fleet)), nil
+	return withFetched(combine(lines, mirrors(ctx, fleet.Hosts())), fetchedBackups(ctx, fleet)), nil
 }
 
 func localCases(parent string) ([]Line, error) {
@@ -74,7 +80,7 @@ func localCases(parent string) ([]Line, error) {
 	}
 	var out []Line
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), partialCasePrefix) {
+		if strings.HasPrefix(e.Name(), workflow.PartialCasePrefix) {
 			continue // a fetch that was interrupted
 		}
 		caseDir, err := casefile.Open(filepath.Join(parent, e.Name()))
@@ -88,16 +94,59 @@ func localCases(parent string) ([]Line, error) {
 			out = append(out, Line{Name: e.Name(), Where: filepath.Join(parent, e.Name()), State: unreadable})
 			continue
 		}
-		l := Line{Name: c.Name, Where: caseDir.Dir, State: stateOf(c)}
-		if c.Plan != nil {
-			l.Scenario, l.clusterName = cmp.Or(string(c.Plan.Task), string(c.Plan.Scenario)), c.Plan.Config.Cluster
-			l.unverified = c.Verdict == nil && c.Plan.Undoes == "" && c.Plan.Task.Resumable()
-		} else if c.Diagnosis != nil {
-			l.Scenario = string(c.Diagnosis.Scenario)
-		}
+		l := lineOf(c)
+		l.Where, l.IsLocal = caseDir.Dir, true
+		l.unverified = c.Plan != nil && c.Verdict == nil && c.Plan.Undoes == "" && c.Plan.Task.Resumable()
 		out = append(out, l)
 	}
-	return markRolledBack(out), nil
+	return out, nil
+}
+
+// lineOf summarizes a case, wherever it is stored.
+func lineOf(c casefile.Case) Line {
+	l := Line{Name: c.Name, State: stateOf(c)}
+	if p := c.Plan; p != nil {
+		l.Scenario, l.config = cmp.Or(string(p.Task), string(p.Scenario)), &p.Config
+		l.record, l.isIncident = c.Record(), p.Task.IsIncident()
+	} else if c.Diagnosis != nil {
+		l.Scenario = string(c.Diagnosis.Scenario)
+	}
+	return l
+}
+
+// combine returns one line for each case, in the state that its longest journal and the later cases show.
+func combine(local, mirrored []Line) []Line {
+	all := slices.Clone(local)
+	for _, m := range mirrored {
+		i := slices.IndexFunc(local, func(l Line) bool { return l.Name == m.Name })
+		if i < 0 {
+			all = append(all, m)
+			continue
+		}
+		if all[i].Mirrors = m.Mirrors; m.record.Entries > all[i].record.Entries && all[i].State != unreadable {
+			all[i].State, all[i].record, all[i].unverified = m.State, m.record, false // it was resumed elsewhere
+		}
+	}
+	return markSuperseded(markRolledBack(all))
+}
+
+// markSuperseded marks the unfinished cases and the saved plans that a later case of the same cluster has taken over from.
+func markSuperseded(lines []Line) []Line {
+	for i, l := range lines {
+		if !l.isIncident || l.State != stateInterrupted && l.State != statePlanned {
+			continue
+		}
+		var records []cluster.CaseRecord
+		for _, other := range lines {
+			if other.isIncident && other.State != statePlanned && sameCluster(*l.config, *other.config) {
+				records = append(records, other.record)
+			}
+		}
+		if cluster.NewCaseHistory(records).SupersededBy(l.record) != "" {
+			lines[i].State = stateSuperseded
+		}
+	}
+	return lines
 }
 
 // The states of a case.
@@ -111,6 +160,7 @@ const (
 	statePassed      = "passed"      // verification passed
 	statePartial     = "partial"     // verification passed, but the plan omits requested objects
 	stateRolledBack  = "rolled back" // by another case
+	stateSuperseded  = "superseded"  // not finished, and a later case has taken over
 )
 
 // unreadable takes the place of the state if a case cannot be loaded.
@@ -131,6 +181,7 @@ func (l Line) StateText() i18n.Text {
 		statePassed:      i18n.Textf("passed"),
 		statePartial:     i18n.Textf("partly done"),
 		stateRolledBack:  i18n.Textf("rolled back"),
+		stateSuperseded:  i18n.Textf("superseded"),
 		unreadable:       i18n.Textf("unreadable"),
 	}[l.State]
 }
@@ -161,7 +212,7 @@ func stateOf(c casefile.Case) string {
 // not resumed.
 func markRolledBack(lines []Line) []Line {
 	for i, l := range lines {
-		undoes := func(other Line) bool { return other.State == stateDone && rollsBack(other.Name, l.Name) }
+		undoes := func(other Line) bool { return other.State == stateDone && cluster.IsRollbackOf(other.Name, l.Name) }
 		if slices.ContainsFunc(lines, undoes) {
 			lines[i].State = stateRolledBack
 		}

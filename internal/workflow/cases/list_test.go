@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 func TestStateOf(t *testing.T) {
@@ -31,7 +32,7 @@ func TestStateOf(t *testing.T) {
 
 func TestDamagedCaseHidesNoOther(t *testing.T) {
 	parent := t.TempDir()
-	for name, file := range map[string]string{"damaged": casefile.PlanFile, "good": "notes.txt", partialCasePrefix + "fetch": "notes.txt"} {
+	for name, file := range map[string]string{"damaged": casefile.PlanFile, "good": "notes.txt", workflow.PartialCasePrefix + "fetch": "notes.txt"} {
 		dir, err := casefile.Create(parent, name)
 		if err == nil {
 			err = errors.Join(dir.Write(casefile.FactsFile, cluster.Facts{}), dir.WriteBytes(file, []byte("{")))

@@ -19,30 +19,19 @@ import (
 func mirrors(ctx context.Context, hosts []*rpc.Host) []Line {
 	var out []Line
 	byHost := wait.Parallel(hosts, func(h *rpc.Host) []Line { return mirrorsOn(ctx, h) })
-	for i, lines := range byHost {
-		for _, l := range lines {
-			if l.Err != nil {
-				out = append(out, l)
-				continue
-			}
-			at := slices.IndexFunc(out, func(o Line) bool { return o.Name == l.Name })
-			if at < 0 {
-				at, out = len(out), append(out, l)
-			}
-			known := &out[at]
-			if stateRank(l.State) > stateRank(known.State) {
-				known.State = l.State // this mirror has more of the journal
-			}
-			known.Mirrors = append(known.Mirrors, hosts[i].Name)
-			known.Where = "mirror on " + strings.Join(known.Mirrors, ", ")
+	for _, l := range slices.Concat(byHost...) {
+		at := slices.IndexFunc(out, func(o Line) bool { return o.Name == l.Name && l.Err == nil })
+		if at < 0 {
+			out = append(out, l)
+			continue
 		}
+		all := append(out[at].Mirrors, l.Mirrors...)
+		if l.record.Entries > out[at].record.Entries || out[at].State == stateSeen {
+			out[at] = l
+		}
+		out[at].Mirrors, out[at].Where = all, "mirror on "+strings.Join(all, ", ")
 	}
-	return markRolledBack(out)
-}
-
-// stateRank orders case states by progress, to compare the mirrors of one case.
-func stateRank(state string) int {
-	return slices.Index([]string{stateSeen, statePlanned, stateInterrupted, stateDone}, state)
+	return out
 }
 
 func listMirrors(ctx context.Context, h *rpc.Host) (*transport.Client, []transport.CaseInfo, error) {
@@ -61,50 +50,42 @@ func mirrorsOn(ctx context.Context, h *rpc.Host) (out []Line) {
 	}
 	for _, info := range all {
 		c, _ := readMirror(ctx, client, info.Case) // an unreadable journal counts as not started
-		l := Line{Name: info.Case, State: stateOf(c)}
-		if c.Plan != nil {
-			l.Scenario = cmp.Or(string(c.Plan.Task), string(c.Plan.Scenario))
-		}
+		l := lineOf(c)
+		l.Where, l.Mirrors, l.fullestMirror = "mirror on "+h.Name, []string{h.Name}, h.Name
 		out = append(out, l)
 	}
 	return out
 }
 
-// interruptedCase finds the single interrupted case, locally or else on the hosts. from is the host
-// whose mirror must be fetched, or "" for a local case.
+// interruptedCase finds the single interrupted case. from is the host whose mirror must be
+// fetched, or "" for a local case.
 func interruptedCase(ctx context.Context, w *workflow.Workflow) (name, from string, err error) {
-	lines, err := localCases(w.Cases)
+	local, err := localCases(w.Cases)
 	if err != nil {
 		return "", "", err
 	}
 	if cfg, err := w.Config(); err == nil { // ignore the cases of other clusters
-		lines = slices.DeleteFunc(lines, func(l Line) bool { return l.clusterName != "" && l.clusterName != cfg.Cluster })
+		local = slices.DeleteFunc(local, func(l Line) bool { return l.config != nil && l.config.Cluster != cfg.Cluster })
 	}
-	if name, err = onlyInterrupted(lines); name != "" || err != nil {
+	mirrored, mirrorsErr := mirroredCases(ctx, w) // a local case can do without salvor.yaml
+	lines := combine(local, mirrored)
+	if name, err = onlyInterrupted(slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { return !l.IsLocal })); name != "" || err != nil {
 		return name, "", err
 	}
-	return mirroredCase(ctx, w, "")
+	if name, err = onlyInterrupted(lines); name != "" {
+		return name, lines[slices.IndexFunc(lines, func(l Line) bool { return l.Name == name })].fullestMirror, nil
+	}
+	return "", "", cmp.Or(err, mirrorsErr, i18n.WithHint(i18n.Errorf("no interrupted case found, locally or on any host"), "`salvor case list` lists all cases; `salvor recover` starts a new one"))
 }
 
-// mirroredCase finds the named case on the hosts, or the interrupted one if name is empty.
-func mirroredCase(ctx context.Context, w *workflow.Workflow, name string) (found, from string, err error) {
+// mirroredCases lists the cases on the hosts in salvor.yaml.
+func mirroredCases(ctx context.Context, w *workflow.Workflow) ([]Line, error) {
 	fleet, err := configuredFleet(w)
 	if err != nil {
-		return "", "", err
+		return nil, err
 	}
 	defer fleet.Close()
-	lines := mirrors(ctx, fleet.Hosts())
-	found = name
-	if name == "" { // a named case is accepted in any state
-		if found, err = onlyInterrupted(lines); err != nil {
-			return "", "", err
-		}
-	}
-	i := slices.IndexFunc(lines, func(l Line) bool { return l.Name == found && l.Err == nil })
-	if i < 0 {
-		return "", "", i18n.WithHint(i18n.Errorf("no interrupted case found, locally or on any host"), "`salvor case list` lists all cases; `salvor recover` starts a new one")
-	}
-	return found, lines[i].Mirrors[0], nil
+	return mirrors(ctx, fleet.Hosts()), nil
 }
 
 // onlyInterrupted returns the interrupted case in a list, or "" if there is none. It fails if there

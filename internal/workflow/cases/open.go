@@ -5,6 +5,7 @@ package cases
 import (
 	"archive/tar"
 	"compress/gzip"
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -19,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -58,6 +60,26 @@ func OpenPlan(w *workflow.Workflow, arg string) (casefile.Directory, plan.Plan, 
 		return caseDir, p, err
 	}
 	return caseDir, p, p.Check()
+}
+
+// OpenLatest is like OpenPlan, but fetches a case that only the hosts have, and brings its journal up to date.
+// It returns the case's hosts, which the caller must close.
+func OpenLatest(ctx context.Context, w *workflow.Workflow, arg string) (casefile.Directory, plan.Plan, *rpc.Fleet, error) {
+	if err := Fetch(ctx, w, arg); err != nil {
+		return casefile.Directory{}, plan.Plan{}, nil, err
+	}
+	caseDir, p, err := OpenPlan(w, arg)
+	if err != nil {
+		return caseDir, p, nil, err
+	}
+	fleet, err := w.Fleet(p.Config)
+	if err != nil {
+		return caseDir, p, nil, err
+	}
+	if err := SyncJournal(ctx, fleet, caseDir, p); err != nil {
+		return caseDir, p, nil, errors.Join(err, fleet.Close())
+	}
+	return caseDir, p, fleet, nil
 }
 
 const maxFactsBytes = 256 << 20

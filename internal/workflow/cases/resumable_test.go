@@ -3,11 +3,9 @@ package cases
 import (
 	"path/filepath"
 	"testing"
-	"testing/synctest"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -36,7 +34,7 @@ func (f *fixture) built(id cluster.ID) casefile.Entry {
 
 func checkResumable(f *fixture, target error, refusal string) {
 	f.t.Helper()
-	err := CheckResumable(f.t.Context(), &workflow.Workflow{}, f.fleet(), f.dir, f.plan)
+	err := CheckResumable(f.t.Context(), f.fleet(), f.dir, f.plan)
 	if refusal != "" {
 		checkRefused(f.t, err, target, refusal)
 	} else if err != nil {
@@ -61,55 +59,15 @@ func TestCheckResumableAfterRollback(t *testing.T) {
 			t.Run(name+"/"+where, func(t *testing.T) {
 				t.Parallel()
 				f := newFixture(t)
-				f.plan.Expect.BuiltBy = "" // so that the hosts are not observed
 				f.disconnect("hm2")
 				if where == "local" {
 					f.createCase(filepath.Dir(f.dir.Dir), c.followUp, c.journal...)
 				} else {
 					f.mirror("hm3", c.followUp, c.journal...)
 				}
-				checkResumable(f, ErrClosed, c.refusal)
+				checkResumable(f, workflow.ErrClosed, c.refusal)
 			})
 		}
-	}
-}
-
-func TestCheckResumableAfterOtherRecovery(t *testing.T) {
-	const recoveredOtherwise = "is serving, and was not recovered by this case"
-	same := servingClusterID()
-	for name, c := range map[string]struct {
-		was, now *stories.World // was is nil if the case has no diagnosis
-		built    cluster.ID
-		change   func(*plan.Plan)
-		refusal  string
-	}{
-		"still no quorum":               {was: lostQuorum(), now: lostQuorum()},
-		"built by this case":            {was: lostQuorum(), now: serving(otherClusterID), built: otherClusterID},
-		"already serving when planned":  {was: serving(same), now: serving(same)},
-		"plan builds no cluster":        {was: lostQuorum(), now: serving(same), change: func(p *plan.Plan) { p.Expect.BuiltBy = "" }},
-		"plan is a rollback":            {was: lostQuorum(), now: serving(same), change: func(p *plan.Plan) { p.Undoes = "earlier" }},
-		"old quorum is back":            {was: lostQuorum(), now: serving(same), refusal: recoveredOtherwise},
-		"old quorum is back, new built": {was: lostQuorum(), now: serving(same), built: otherClusterID, refusal: recoveredOtherwise},
-		"serving cluster was replaced":  {was: serving(same), now: serving(otherClusterID), refusal: recoveredOtherwise},
-		"no stored diagnosis":           {now: serving(same), refusal: recoveredOtherwise},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) { // the observation waits for a quorum
-				f := newFixture(t)
-				f.now = c.now
-				if c.was != nil {
-					f.must(f.dir.Write(casefile.DiagnosisFile, diagnose.Diagnose(c.was.Facts)))
-				}
-				if c.built != 0 {
-					f.journal(f.dir, f.built(c.built))
-				}
-				if c.change != nil {
-					c.change(&f.plan)
-				}
-				checkResumable(f, ErrClosed, c.refusal)
-			})
-		})
 	}
 }
 
@@ -122,18 +80,15 @@ func TestCheckResumableRequiresValidPlan(t *testing.T) {
 	}{
 		"resumable task":           {change: func(f *fixture) { f.plan.Task = plan.TaskCertificates }},
 		"fenced for this takeover": {change: func(f *fixture) { f.takeOver(standby.State{Case: caseName}, "") }},
-		"fence was lifted":         {func(f *fixture) { f.takeOver(standby.State{}, "") }, ErrClosed, noFence},
-		"fenced for another case":  {func(f *fixture) { f.takeOver(standby.State{Case: "other"}, "") }, ErrClosed, noFence},
-		"task needs fresh facts":   {func(f *fixture) { f.plan.Task = plan.TaskPowerOff }, ErrClosed, "salvor cluster power on"},
-		"damaged journal":          {func(f *fixture) { f.damage(f.dir, casefile.JournalFile) }, nil, "read journal"},
+		"fence was lifted":         {func(f *fixture) { f.takeOver(standby.State{}, "") }, workflow.ErrClosed, noFence},
+		"fenced for another case":  {func(f *fixture) { f.takeOver(standby.State{Case: "other"}, "") }, workflow.ErrClosed, noFence},
+		"task needs fresh facts":   {func(f *fixture) { f.plan.Task = plan.TaskPowerOff }, workflow.ErrClosed, "salvor cluster power on"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			synctest.Test(t, func(t *testing.T) { // the observation waits for a quorum
-				f := newFixture(t)
-				c.change(f)
-				checkResumable(f, c.err, c.refusal)
-			})
+			f := newFixture(t)
+			c.change(f)
+			checkResumable(f, c.err, c.refusal)
 		})
 	}
 }

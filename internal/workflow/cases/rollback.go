@@ -7,6 +7,7 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -17,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
@@ -28,8 +30,44 @@ import (
 
 const rollbackKind = "rollback"
 
-// PlanRollback makes the plan that undoes a case.
-func PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) (plan.Plan, error) {
+// FollowUp is the plan of a rollback or a cleanup.
+type FollowUp struct {
+	Plan plan.Plan
+	// Seen is the observation that the rollback of a recovery was planned for.
+	Seen *cluster.Facts
+}
+
+// PlanRollback makes the plan that undoes a case, for the cluster as it is now.
+func PlanRollback(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) (undo FollowUp, err error) {
+	var now cluster.Facts
+	if p.Task.IsIncident() {
+		now = fleet.Observe(ctx, time.Now(), w.ObserveTimeout(), observe.HashNone)
+		if err := checkIsLatest(caseDir, p, now.Cases()); err != nil {
+			return undo, err
+		}
+		undo.Seen = &now
+	}
+	undo.Plan, err = planRollback(ctx, fleet, caseDir, p, now)
+	return undo, err
+}
+
+// checkIsLatest refuses to roll back a case that a later one has taken over from, or has replaced the data of.
+func checkIsLatest(caseDir casefile.Directory, p plan.Plan, history cluster.CaseHistory) error {
+	journal, err := casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
+	if err != nil {
+		return err
+	}
+	own := casefile.Case{Name: p.Case, Plan: &p, Journal: journal}.Record()
+	if by := history.SupersededBy(own); by != "" {
+		return workflow.Superseded(p.Case, by)
+	}
+	if by := history.RebuiltAfter(own); by != "" && !own.Repair {
+		return workflow.Superseded(p.Case, by)
+	}
+	return nil
+}
+
+func planRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, now cluster.Facts) (plan.Plan, error) {
 	if err := refuseRollback(ctx, fleet, p); err != nil {
 		return plan.Plan{}, err
 	}
@@ -64,8 +102,9 @@ func PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Direct
 			f.Hosts[i].Reached = cluster.Unknown[cluster.HostInfo]("%v", why)
 		}
 	}
-	undo, err := plan.Rollback(p, f, effects, plan.Choices{Case: followUpName(caseDir, rollbackKind)})
-	if errors.Is(err, plan.ErrIrreversible) {
+	current := plan.Current{Facts: now, Progress: workflow.ProgressOf(ctx, fleet, p, entries)}
+	undo, err := plan.Rollback(p, f, effects, plan.Choices{Case: followUpName(caseDir, rollbackKind), Current: current})
+	if errors.Is(err, plan.ErrIrreversible) && i18n.Hint(err).IsZero() {
 		err = i18n.WithHint(err, "the cluster is running: `salvor case resume %s` finishes the case and re-enables what it has disabled; `salvor diagnose` shows what the cluster needs now", cmdline.QuoteShell(caseDir.Dir))
 	}
 	return undo, err
@@ -211,12 +250,15 @@ func followUpName(original casefile.Directory, kind string) string {
 }
 
 // SaveFollowUp creates the case of an approved rollback or cleanup plan, next to the original case.
-func SaveFollowUp(original casefile.Directory, p plan.Plan) (casefile.Directory, error) {
-	caseDir, err := casefile.Create(filepath.Dir(original.Dir), p.Case)
+func SaveFollowUp(original casefile.Directory, f FollowUp) (casefile.Directory, error) {
+	caseDir, err := casefile.Create(filepath.Dir(original.Dir), f.Plan.Case)
+	if err == nil && f.Seen != nil {
+		err = caseDir.Write(casefile.FactsFile, f.Seen)
+	}
 	if err != nil {
 		return caseDir, err
 	}
-	return caseDir, caseDir.Write(casefile.PlanFile, p)
+	return caseDir, caseDir.Write(casefile.PlanFile, f.Plan)
 }
 
 // refuseRollback returns an error for a plan that must be undone by other means than a rollback.

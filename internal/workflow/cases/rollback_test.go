@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -81,7 +82,7 @@ func TestPlanRollbackRefuses(t *testing.T) {
 			t.Parallel()
 			f := movedAside(t)
 			c.change(f)
-			_, err := PlanRollback(t.Context(), f.fleet(), f.dir, f.plan)
+			_, err := planRollback(t.Context(), f.fleet(), f.dir, f.plan, cluster.Facts{})
 			checkRefused(t, err, c.err, c.refusal)
 		})
 	}
@@ -120,7 +121,7 @@ func TestPlanRollbackRestoresWhatWasMoved(t *testing.T) {
 			t.Parallel()
 			f := movedAside(t)
 			c.change(f)
-			p, err := PlanRollback(t.Context(), f.fleet(), f.dir, f.plan)
+			p, err := planRollback(t.Context(), f.fleet(), f.dir, f.plan, cluster.Facts{})
 			checkFollowUp(t, p, err, "rollback")
 			if got := restoredOn(p); !slices.Equal(got, c.want) {
 				t.Errorf("the plan restores data dirs on %q, want %q", got, c.want)
@@ -186,7 +187,7 @@ func TestPlanRollbackOfTakeover(t *testing.T) {
 				extraConfig = "kubernetes: {loadBalancer: '" + server.URL + "', nodes: [{host: h}]}\n"
 			}
 			f.takeOver(c.state, extraConfig)
-			p, err := PlanRollback(t.Context(), f.fleet(), f.dir, f.plan)
+			p, err := planRollback(t.Context(), f.fleet(), f.dir, f.plan, cluster.Facts{})
 			if c.refused {
 				checkRefused(t, err, plan.ErrIrreversible, "redirect them first")
 				return

@@ -33,6 +33,8 @@ type Status struct {
 	// finished. Merge sets both.
 	Rollback   string
 	RolledBack bool
+	// Superseded is true if the case was not finished, and a later one has taken over. Merge sets it.
+	Superseded bool
 	// Err is why the case cannot be read.
 	Err error
 
@@ -47,6 +49,8 @@ func (s Status) Summary() Line {
 		return Line{Name: s.Name, State: unreadable}
 	case s.RolledBack:
 		return Line{Name: s.Name, State: stateRolledBack}
+	case s.Superseded:
+		return Line{Name: s.Name, State: stateSuperseded}
 	}
 	return Line{Name: s.Name, State: stateOf(s.Case)}
 }
@@ -167,8 +171,14 @@ func Merge(local, mirrored []Status) []Status {
 		return cmp.Or(cmp.Compare(b.Name, a.Name), cmp.Compare(lastSeq(b.Journal), lastSeq(a.Journal)))
 	})
 	all = slices.CompactFunc(all, func(a, b Status) bool { return a.Name == b.Name })
-	var running, others []Status
+	var lines []Line
 	for _, s := range all {
+		lines = append(lines, lineOf(s.Case))
+	}
+	lines = markSuperseded(lines)
+	var running, others []Status
+	for i, s := range all {
+		s.Superseded = lines[i].State == stateSuperseded && !s.Running
 		for _, o := range slices.Backward(all) {
 			if !s.RolledBack && o.undoes(s) {
 				s.Rollback, s.RolledBack = o.Name, casefile.Ended(o.Journal)
@@ -186,5 +196,5 @@ func Merge(local, mirrored []Status) []Status {
 // undoes reports whether s is a rollback of original that has begun. An unfinished one does not count
 // if the original was resumed after it.
 func (s Status) undoes(original Status) bool {
-	return rollsBack(s.Name, original.Name) && (casefile.Ended(s.Journal) || s.LastEntry().At.After(original.LastEntry().At))
+	return cluster.IsRollbackOf(s.Name, original.Name) && (casefile.Ended(s.Journal) || s.LastEntry().At.After(original.LastEntry().At))
 }

@@ -22,6 +22,8 @@ func checkHealth(d diagnose.Diagnosis) Health {
 	})
 	critical := slices.IndexFunc(alarms, func(f rules.Finding) bool { return f.Severity == rules.Critical })
 	switch {
+	case d.Continues():
+		h.Check = Check{Problem, d.Summary, d.Next}
 	case d.Scenario == diagnose.Unreachable:
 		h.Check = unknown(d.Summary, nextDiagnose)
 	case d.Scenario != diagnose.Healthy:

@@ -35,21 +35,18 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 		if err := approval.Begin(sess.UI); err != nil {
 			return err
 		}
-		directory, p, err := cases.OpenPlan(sess.Workflow(), args[0])
+		directory, p, fleet, err := cases.OpenLatest(c.Context(), sess.Workflow(), args[0])
 		if err != nil {
 			return err
 		}
+		defer fleet.Close()
 		if entries, err := casefile.ReadJournal(directory.Path(casefile.JournalFile)); err != nil || casefile.Begun(entries) {
 			return i18n.WithHint(errors.Join(i18n.Errorf("case %s has already been started", directory.Name()), err), "run `salvor case resume %s` to continue it", cmdline.QuoteShell(directory.Dir))
 		}
 		if p.Undoes != "" {
 			return i18n.WithHint(i18n.Errorf("case %s is itself the rollback or cleanup of %s", directory.Name(), p.Undoes), "run `salvor case rollback %s` to make a new plan", p.Undoes)
 		}
-		fleet, err := sess.Workflow().Fleet(p.Config)
-		if err != nil {
-			return err
-		}
-		defer fleet.Close()
+		loss := p.Loss // grows while the cluster serves
 		r, err := caserun.Run(c.Context(), sess, fleet, workflow.Case{
 			Name: directory.Name(),
 			Plan: func(ctx context.Context, _ string) (plan.Plan, error) {
@@ -59,9 +56,14 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 				if err := sess.Workflow().FetchAgain(ctx, fleet, directory, p); err != nil {
 					return p, err
 				}
-				return p, cmp.Or(sess.Workflow().CheckStale(ctx, fleet, directory, p), cases.CheckDeferred(p))
+				now, err := sess.Workflow().Recheck(ctx, fleet, directory, p, false)
+				loss = p.CurrentLoss(now.Diagnosis)
+				return p, cmp.Or(err, cases.CheckDeferred(p))
 			},
-			Approve: caserun.Approver(sess.UI, caserun.TextOut(sess.UI), approval),
+			Approve: func(ctx context.Context, p plan.Plan) (string, error) {
+				p.Loss = loss
+				return caserun.Approver(sess.UI, caserun.TextOut(sess.UI), approval)(ctx, p)
+			},
 			Prepare: func(context.Context) error { return sess.SaveCaseMoves(p, p.Config.Moves) },
 			Save:    func(plan.Plan) (casefile.Directory, error) { return directory, nil },
 		})

@@ -35,7 +35,7 @@ backup that was fetched for a case. Run "salvor case cleanup CASE" to remove it.
 			}
 			for _, l := range lines {
 				where := l.Where
-				if len(l.Mirrors) > 0 {
+				if !l.IsLocal && len(l.Mirrors) > 0 {
 					where = sess.UI.Sprintf("mirror on %s", strings.Join(l.Mirrors, ", "))
 				}
 				if hosts := strings.Join(l.Fetched, ", "); hosts != "" && where != "" {

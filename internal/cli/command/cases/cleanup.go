@@ -7,7 +7,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
@@ -19,8 +18,9 @@ func CleanupCommand(sess *session.Session) *cobra.Command {
 		Short: "Delete the old data that a verified case has moved aside",
 		Long: `Delete what CASE has moved aside. No other command deletes this data, and the case
 cannot be rolled back afterwards, so take a backup first. The case must have passed
-verification. If the case never ran, for example because its plan was declined,
-only the backup that was fetched for it is removed.
+verification. If the cluster has gone on without the case, the cluster must pass it.
+If the case never ran, for example because its plan was declined, only the backup that
+was fetched for it is removed.
 
 If the case has lost or rewound writes, the old data may have their only copy. You must
 then accept the case's loss again: --yes does not approve it.`,
@@ -29,6 +29,9 @@ then accept the case's loss again: --yes does not approve it.`,
 	approval.AddFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := approval.Begin(sess.UI); err != nil {
+			return err
+		}
+		if err := cases.Fetch(c.Context(), sess.Workflow(), args[0]); err != nil {
 			return err
 		}
 		unstarted, ok, err := cases.OpenUnstarted(sess.Workflow(), args[0])
@@ -53,5 +56,8 @@ func cleanUpUnstarted(ctx context.Context, sess *session.Session, c cases.Unstar
 		return err
 	}
 	defer fleet.Close()
-	return runFollowUp(ctx, sess, fleet, c.Directory, approval, func() (plan.Plan, error) { return cases.PlanForget(ctx, w.Progress, fleet, c) })
+	return runFollowUp(ctx, sess, fleet, c.Directory, approval, func() (cases.FollowUp, error) {
+		p, err := cases.PlanForget(ctx, w.Progress, fleet, c)
+		return cases.FollowUp{Plan: p}, err
+	})
 }

@@ -15,7 +15,10 @@ func ReportCommand(sess *session.Session) *cobra.Command {
 		Short:   "Print the report of a case (-o text|md|html|json)",
 		Args:    cobra.ExactArgs(1),
 		PreRunE: sess.Formats("text", "md", "html", "json"),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := cases.Fetch(cmd.Context(), sess.Workflow(), args[0]); err != nil {
+				return err
+			}
 			directory, err := cases.Open(sess.Workflow(), args[0])
 			if err != nil {
 				return err

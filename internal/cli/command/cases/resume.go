@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"context"
 	"errors"
 
 	"github.com/spf13/cobra"
@@ -27,6 +28,9 @@ effect. Anything that was started and has stopped since is started again. Unreac
 hosts are skipped as long as a quorum of members remains; resume again when they
 are back.
 
+A recovery or rollback continues only if each member's data is still what the case
+saw or wrote, and no later case has superseded it. Otherwise the exit code is 12.
+
 CASE is a case directory or its name. It can be omitted if only one case was
 interrupted. If the directory was lost with its host, the mirror on the cluster's
 hosts is used. That requires salvor.yaml, and --mirror selects the host.`,
@@ -43,32 +47,36 @@ hosts is used. That requires salvor.yaml, and --mirror selects the host.`,
 		if err != nil {
 			return err
 		}
-		directory, p, err := cases.OpenPlan(w, name)
-		if err != nil {
-			return err
-		}
-		if entries, err := casefile.ReadJournal(directory.Path(casefile.JournalFile)); err != nil {
-			return err
-		} else if !casefile.Accepted(entries) {
-			return i18n.WithHint(i18n.Errorf("case %s was never approved", directory.Name()), "run `salvor case apply %s` to approve and run it", cmdline.QuoteShell(directory.Dir))
-		}
-		fleet, err := w.Fleet(p.Config)
-		if err != nil {
-			return err
-		}
-		defer fleet.Close()
-		if err := cases.SyncJournal(c.Context(), fleet, directory, p); err != nil {
-			return err
-		}
-		if err := cases.CheckResumable(c.Context(), w, fleet, directory, p); err != nil {
-			return err
-		}
-		r, err := w.Finish(c.Context(), fleet, workflow.Result{Plan: p, CaseDir: directory}, "", sess.UI.ShowProgress)
-		if err = errors.Join(caserun.ShowResult(sess.UI, r), err); err == nil && p.Task == plan.TaskProtect && p.Undoes == "" {
-			return sess.UI.Printf("Next, to test your recovery key: salvor protect\n")
-		}
-		changes.ShowRewound(c.Context(), sess, fleet, r)
-		return err
+		return Resume(c.Context(), sess, name, nil)
 	}
 	return c
+}
+
+// Resume continues an interrupted case and prints its result. confirm, if not nil, is asked first.
+func Resume(ctx context.Context, sess *session.Session, name string, confirm func(context.Context, plan.Plan) error) error {
+	w := sess.Workflow()
+	directory, p, fleet, err := cases.OpenLatest(ctx, w, name)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	if entries, err := casefile.ReadJournal(directory.Path(casefile.JournalFile)); err != nil {
+		return err
+	} else if !casefile.Accepted(entries) {
+		return i18n.WithHint(i18n.Errorf("case %s was never approved", directory.Name()), "run `salvor case apply %s` to approve and run it", cmdline.QuoteShell(directory.Dir))
+	}
+	if err := cases.CheckResumable(ctx, fleet, directory, p); err != nil {
+		return err
+	}
+	if confirm != nil {
+		if err := confirm(ctx, p); err != nil {
+			return err
+		}
+	}
+	r, err := w.Finish(ctx, fleet, workflow.Result{Plan: p, CaseDir: directory}, "", sess.UI.ShowProgress)
+	if err = errors.Join(caserun.ShowResult(sess.UI, r), err); err == nil && p.Task == plan.TaskProtect && p.Undoes == "" {
+		return sess.UI.Printf("Next, to test your recovery key: salvor protect\n")
+	}
+	changes.ShowRewound(ctx, sess, fleet, r)
+	return err
 }

@@ -26,7 +26,8 @@ func RollbackCommand(sess *session.Session) *cobra.Command {
 		Long: `Undo the changes of CASE. After a recovery, this stops the members, moves the new
 data dirs aside without deleting them, renames the old ones back, and starts what
 was running before. A case that changed the membership of a running etcd cluster
-cannot be rolled back.
+cannot be rolled back. Nor can one that a later case has superseded, or whose data
+was since replaced.
 
 Replaced files and certificates are restored. Objects that "salvor undelete" created
 are deleted, unless they have been modified since. The volumes of PVCs are kept.`,
@@ -46,54 +47,53 @@ are deleted, unless they have been modified since. The volumes of PVCs are kept.
 }
 
 // followUpPlanner plans the rollback or the cleanup of a case.
-type followUpPlanner func(context.Context, *rpc.Fleet, casefile.Directory, plan.Plan) (plan.Plan, error)
+type followUpPlanner func(context.Context, *workflow.Workflow, *rpc.Fleet, casefile.Directory, plan.Plan) (cases.FollowUp, error)
 
 // RollBackQuietly undoes a case for another command, which prints its own result.
 func RollBackQuietly(ctx context.Context, sess *session.Session, caseName string, approval caserun.Approval) error {
-	return withCase(sess, caseName, func(fleet *rpc.Fleet, directory casefile.Directory, p plan.Plan) error {
-		_, err := applyFollowUp(ctx, sess, fleet, directory, approval, func() (plan.Plan, error) { return cases.PlanRollback(ctx, fleet, directory, p) })
+	return withCase(ctx, sess, caseName, func(fleet *rpc.Fleet, directory casefile.Directory, p plan.Plan) error {
+		_, err := applyFollowUp(ctx, sess, fleet, directory, approval, func() (cases.FollowUp, error) { return cases.PlanRollback(ctx, sess.Workflow(), fleet, directory, p) })
 		return err
 	})
 }
 
 // followUpCase opens a case, and plans and runs its rollback or cleanup.
 func followUpCase(ctx context.Context, sess *session.Session, caseName string, approval caserun.Approval, planner followUpPlanner) error {
-	return withCase(sess, caseName, func(fleet *rpc.Fleet, directory casefile.Directory, p plan.Plan) error {
-		return runFollowUp(ctx, sess, fleet, directory, approval, func() (plan.Plan, error) { return planner(ctx, fleet, directory, p) })
+	return withCase(ctx, sess, caseName, func(fleet *rpc.Fleet, directory casefile.Directory, p plan.Plan) error {
+		return runFollowUp(ctx, sess, fleet, directory, approval, func() (cases.FollowUp, error) { return planner(ctx, sess.Workflow(), fleet, directory, p) })
 	})
 }
 
 // withCase opens a case that can be followed up, and connects to its hosts.
-func withCase(sess *session.Session, caseName string, use func(*rpc.Fleet, casefile.Directory, plan.Plan) error) error {
-	w := sess.Workflow()
-	directory, p, err := cases.OpenPlan(w, caseName)
-	if err != nil {
-		return err
-	}
-	if p.Undoes != "" {
-		return i18n.Errorf("case %s is itself the rollback or cleanup of %s", directory.Name(), p.Undoes)
-	}
-	fleet, err := w.Fleet(p.Config)
+func withCase(ctx context.Context, sess *session.Session, caseName string, use func(*rpc.Fleet, casefile.Directory, plan.Plan) error) error {
+	directory, p, fleet, err := cases.OpenLatest(ctx, sess.Workflow(), caseName)
 	if err != nil {
 		return err
 	}
 	defer fleet.Close()
+	if p.Undoes != "" {
+		return i18n.Errorf("case %s is itself the rollback or cleanup of %s", directory.Name(), p.Undoes)
+	}
 	return use(fleet, directory, p)
 }
 
 // applyFollowUp runs the rollback or the cleanup of a case. The hosts are locked under that case's
 // name, so that no other process can resume it in the meantime.
-func applyFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, directory casefile.Directory, approval caserun.Approval, planner func() (plan.Plan, error)) (workflow.Result, error) {
+func applyFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, directory casefile.Directory, approval caserun.Approval, planner func() (cases.FollowUp, error)) (workflow.Result, error) {
+	var planned cases.FollowUp
 	return caserun.Run(ctx, sess, fleet, workflow.Case{
-		Name:    directory.Name(),
-		Plan:    func(context.Context, string) (plan.Plan, error) { return planner() },
+		Name: directory.Name(),
+		Plan: func(context.Context, string) (_ plan.Plan, err error) {
+			planned, err = planner()
+			return planned.Plan, err
+		},
 		Approve: caserun.Approver(sess.UI, sess.UI.Err, approval),
-		Save:    func(p plan.Plan) (casefile.Directory, error) { return cases.SaveFollowUp(directory, p) },
+		Save:    func(plan.Plan) (casefile.Directory, error) { return cases.SaveFollowUp(directory, planned) },
 	})
 }
 
 // runFollowUp is applyFollowUp for a command that ends with it.
-func runFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, directory casefile.Directory, approval caserun.Approval, planner func() (plan.Plan, error)) error {
+func runFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, directory casefile.Directory, approval caserun.Approval, planner func() (cases.FollowUp, error)) error {
 	r, err := applyFollowUp(ctx, sess, fleet, directory, approval, planner)
 	if err != nil {
 		return err

@@ -76,15 +76,14 @@ func planCanary(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 }
 
 func verifyCase(ctx context.Context, sess *session.Session, name string) error {
-	directory, p, err := cases.OpenPlan(sess.Workflow(), name)
-	if err != nil {
-		return err
-	}
-	fleet, err := sess.Workflow().Fleet(p.Config)
+	directory, p, fleet, err := cases.OpenLatest(ctx, sess.Workflow(), name)
 	if err != nil {
 		return err
 	}
 	defer fleet.Close()
+	if err := cases.CheckVerifiable(ctx, sess.Workflow(), fleet, directory, p); err != nil {
+		return err
+	}
 	v, err := sess.Workflow().VerifyCase(ctx, fleet, directory, p, workflow.SteadyTimeout)
 	if err != nil {
 		return err

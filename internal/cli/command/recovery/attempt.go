@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -71,6 +72,21 @@ func (a *attempt) approve(ctx context.Context, p plan.Plan) (string, error) {
 		return "", err
 	}
 	return caserun.Approver(a.sess.UI, caserun.TextOut(a.sess.UI), a.approval)(ctx, p)
+}
+
+// resume finishes the interrupted case that the diagnosis has found. goesOn is true if a new plan must
+// follow: the case no longer fits the cluster, or it was a rollback, which recovers nothing.
+func (a *attempt) resume(ctx context.Context, name string) (goesOn bool, err error) {
+	isRollback := false
+	err = casescmd.Resume(ctx, a.sess, name, func(ctx context.Context, p plan.Plan) error {
+		isRollback = p.Undoes != ""
+		return cmp.Or(a.showDiagnosis(report.Situation), caserun.ConfirmContinuation(ctx, a.sess.UI, p, a.approval))
+	})
+	if errors.Is(err, workflow.ErrStale) || errors.Is(err, workflow.ErrClosed) {
+		a.sess.UI.Noticef("Salvor makes a new plan, because %s.", err)
+		return true, err
+	}
+	return err == nil && isRollback, err
 }
 
 // showDiagnosis prints the diagnosis, unless that has been done.

@@ -32,8 +32,9 @@ verify the result and write a report. If a repair uncovers another cause, the pl
 that one follows.
 
 Nothing is deleted: replaced data is moved aside, and "salvor case rollback" restores it.
-You can interrupt the recovery at any time and continue with "salvor case resume". Once
-the repair has started, a closed terminal or a broken connection does not stop it.
+You can interrupt the recovery at any time, and continue it with "salvor case resume"
+or by running this command again. Once the repair has started, a closed terminal or a
+broken connection does not stop it.
 
 If the agents ship etcd's WAL, lost data is recovered up to the last second. For a
 point-in-time recovery, pass --at, --revision or --before. These restore the whole
@@ -90,6 +91,15 @@ func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Ob
 				return err
 			}
 			last, cfg.Inquiry.Tried = nil, append(cfg.Inquiry.Tried, undone...)
+			continue
+		}
+		if unfinished, ok := errors.AsType[workflow.UnfinishedError](a.err); ok {
+			_ = fleet.Close() // the case locks the hosts itself
+			var goesOn bool
+			if goesOn, err = a.resume(ctx, unfinished.Case); !goesOn {
+				break
+			}
+			r.Fresh = true
 			continue
 		}
 		goesOn := a.mayHaveUncoveredCause(ctx)

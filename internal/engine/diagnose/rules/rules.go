@@ -107,7 +107,7 @@ func buildTable() []rule {
 		of(cluster.LinkKubelet, nodeRules(), linkRules()),
 		of(cluster.LinkControllers, objectRules(), deletedRules()),
 		of(cluster.LinkAPIServer, upgradeRules()),
-		of(cluster.LinkEtcd, backupRules(), backupGapRules(), hazardRules()),
+		of(cluster.LinkEtcd, caseRules(), backupRules(), backupGapRules(), hazardRules()),
 	)
 }
 

@@ -4,12 +4,22 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 func backupFixtures() []Fixture {
 	snap := func(w *World) *cluster.SnapshotFacts { return &w.Facts.Hosts[0].Snapshots[0] }
+	changed := i18n.Verbatim("m1 has accepted writes that this case has not seen")
+	unfinished := func(obstacle i18n.Text, rewind string) func(*World) {
+		return func(w *World) {
+			w.Facts.Unfinished = cluster.UnfinishedCase{Name: "20260102-030405-prod-k3f9", Step: "stop-member@m1", Obstacle: obstacle, Rewind: rewind}
+		}
+	}
 	return []Fixture{
+		{Code: rules.CaseUnfinished, Break: unfinished(i18n.Text{}, "")},
+		{Code: rules.RewindUnfinished, Break: unfinished(changed, "snapshot:hm1:/backup/nightly.db")},
+		{Code: rules.CaseAbandoned, Break: unfinished(changed, "")},
 		{Code: rules.BackupUnusable, Break: func(w *World) { snap(w).Trailer = cluster.TrailerWrong }},
 		{Code: rules.BackupUnusable, Break: func(w *World) {
 			snap(w).Damage = []cluster.Damage{{Kind: cluster.DamageDB, What: "page 7 has the wrong type"}}

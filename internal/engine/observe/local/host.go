@@ -54,14 +54,16 @@ func observe(ctx context.Context, cfg cluster.Config, host, version string, quic
 		states[i] = &memberState{known: make(chan struct{})}
 		wg.Go(func() { f.Members[i] = here.observeMember(ctx, m, cfg.Client, states[i]) })
 	}
-	built := sync.OnceValue(func() builds { return probe.InTime(ctx, builds{}, here.builtClusters) })
+	mirrored := sync.OnceValue(func() mirroredCases { return probe.InTime(ctx, nil, here.mirroredCases) })
 	wg.Go(func() {
-		young := func(r *memberState) bool { return r.isYoungCluster(built().ids) }
+		young := func(r *memberState) bool { return r.isYoungCluster(mirrored().builtClusters()) }
 		mayNeedRestore := func() bool { return !allServe(ctx, states) || slices.ContainsFunc(states, young) }
 		found := here.snapshots().Find(ctx, mayNeedRestore)
 		f.Snapshots, f.Copies = found.Snapshots, found.Copies
 	})
-	wg.Go(func() { f.BuiltClusters, f.BuiltRevision = built().ids, built().revision })
+	wg.Go(func() {
+		f.Cases, f.BuiltClusters, f.BuiltRevision = mirrored().records(), mirrored().builtClusters(), mirrored().builtRevision()
+	})
 	wg.Go(func() { f.Witnesses = readWitnesses(ctx, cfg, host) })
 	wg.Go(func() {
 		if err := probe.InTime(ctx, nil, func() error { return clientProblem(cfg, host, time.Now()) }); err != nil {
@@ -86,6 +88,11 @@ func observe(ctx context.Context, cfg cluster.Config, host, version string, quic
 		f.ClientProblem, f.ClientProblemText, f.ClientReason = "", i18n.Text{}, ""
 	}
 	f.Copies = slices.DeleteFunc(f.Copies, func(c cluster.CopyFacts) bool { return here.isRedundantScratch(c, f.Members) })
+	for i, m := range members {
+		if mayHaveLostData(f.Members[i].Disk) {
+			f.Copies = append(f.Copies, here.snapshots().ReadLeftovers(ctx, mirrored().leftoversOf(m))...)
+		}
+	}
 	compareAllHistories(ctx, cfg, f)
 	awaitAPI().StoreIn(&f.Node)
 	if seen := f; isRealHost && !here.container {

@@ -27,7 +27,7 @@ func (h Host) readCopies(ctx context.Context, all []dataDirCopy) []cluster.CopyF
 		if !ok {
 			d = probe.TimedOut[cluster.DataDir]()
 		}
-		out[i] = cluster.CopyFacts{Path: c.path, PathBytes: cluster.BytesIfInvalidUTF8(c.path), Disk: d, Stray: c.stray, Bare: c.bare}
+		out[i] = cluster.CopyFacts{Path: c.path, PathBytes: cluster.BytesIfInvalidUTF8(c.path), Disk: d, Stray: c.stray, Bare: c.bare, Successor: c.successor}
 	}
 	slices.SortStableFunc(out, func(a, b cluster.CopyFacts) int {
 		x, y := a.Disk.Value.Log.Value, b.Disk.Value.Log.Value
@@ -47,6 +47,27 @@ func (h Host) readCopies(ctx context.Context, all []dataDirCopy) []cluster.CopyF
 	}
 	h.scanCopies(ctx, out)
 	return out
+}
+
+// Leftover is where a case may have moved a data dir aside, or built one.
+type Leftover struct {
+	Path string
+	// Successor is the first revision of the cluster that the case has built.
+	Successor int64
+}
+
+// ReadLeftovers reads those of the leftovers that exist. Find skips them, because they matter only
+// if a member has lost its data.
+func (h Host) ReadLeftovers(ctx context.Context, all []Leftover) []cluster.CopyFacts {
+	found, _ := withFileTimeout(ctx, func() (found []dataDirCopy) {
+		for _, l := range all {
+			if bare := isBareMemberDir(l.Path); bare || isMemberDir(filepath.Join(l.Path, "member")) {
+				found = append(found, dataDirCopy{path: l.Path, stray: true, bare: bare, successor: l.Successor})
+			}
+		}
+		return found
+	})
+	return h.readCopies(ctx, found)
 }
 
 // walOfCopy returns the WAL directory of a copy whose original has its --wal-dir inside the data dir, or

@@ -87,6 +87,8 @@ type dataDirCopy struct {
 	modified time.Time
 	// bare is set if path is the "member" directory itself, under any name.
 	stray, bare bool
+	// successor is set for a Leftover.
+	successor int64
 }
 
 func emptySearch() *snapshotSearch {

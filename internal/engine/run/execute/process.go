@@ -43,7 +43,10 @@ func (a stopMember) done(ctx context.Context, env Env) (action.State, any, error
 		return action.Unsure, nil, err
 	}
 	if isPod {
-		return disabledState(ctx, pod)
+		if state, _, err := disabledState(ctx, pod); state != action.Yes {
+			return state, nil, err
+		}
+		return action.Yes, action.Stopped{Note: "disabled", At: time.Now()}, nil
 	}
 	f, err := node.Find(ctx, m)
 	if err != nil {
@@ -53,7 +56,7 @@ func (a stopMember) done(ctx context.Context, env Env) (action.State, any, error
 	if isRunning(f) || wrongUnitState {
 		return action.No, nil, nil
 	}
-	return action.Yes, action.Stopped{Note: "not running"}, nil
+	return action.Yes, action.Stopped{Note: "not running", At: time.Now()}, nil
 }
 
 func isRunning(f cluster.ProcessFacts) bool {
@@ -71,14 +74,17 @@ func (a stopMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		return nil, err
 	}
 	if isPod {
-		return out, operate.Disable(ctx, pod)
+		err := operate.Disable(ctx, pod)
+		out.At = time.Now()
+		return out, err
 	}
 	f, err := node.Find(ctx, m)
 	if err != nil {
 		return nil, err
 	}
 	out.Idle = m.Run.IsService() && !isRunning(f)
-	if err := operate.Stop(ctx, m); err != nil || !a.Enabled {
+	err = operate.Stop(ctx, m)
+	if out.At = time.Now(); err != nil || !a.Enabled {
 		return out, err
 	}
 	return out, operate.EnableMember(ctx, m)

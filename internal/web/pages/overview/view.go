@@ -68,7 +68,8 @@ func newView(r *page.Request, reading page.Reading[monitor.Status]) view {
 	case d.Step.Salvor.Sudo:
 		v.Next = "sudo " + v.Next
 	}
-	v.Plannable = v.Plannable || d.Scenario == diagnose.CertsExpired && next.Is(diagnose.VerbRenew) // recover continues with the renewal
+	renews := d.Scenario == diagnose.CertsExpired && next.Is(diagnose.VerbRenew)
+	v.Plannable = v.Plannable || renews || d.Continues() // recover continues with the renewal, or with the case
 	v.Manual = d.Step
 	return v
 }

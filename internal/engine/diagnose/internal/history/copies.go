@@ -33,7 +33,41 @@ func DirCopies(v view.Cluster) (out []DirCopy) {
 			out = append(out, c)
 		}
 	}
-	return out
+	return slices.DeleteFunc(slices.Clone(out), func(c DirCopy) bool { return isOutlived(v, c, out) })
+}
+
+// isOutlived reports whether a case has left a copy behind, and data of the cluster that this case built
+// still exists. That data has everything in the copy that the operator has not given up.
+func isOutlived(v view.Cluster, c DirCopy, all []DirCopy) bool {
+	if c.Successor == 0 {
+		return false
+	}
+	if neverUsed := c.Revision >= c.Successor; neverUsed && v.QuorumServing && len(v.Replaced()) == 0 {
+		return true // the cluster has gone on without it
+	}
+	var revisions []int64
+	for _, m := range v.Members {
+		if disk := m.Facts.Disk.Value; !slices.ContainsFunc(disk.Damage, view.AffectsDB) {
+			revisions = append(revisions, disk.DB.Value.Revision)
+		}
+		revisions = append(revisions, m.Facts.Live.Value.Revision)
+	}
+	for _, s := range v.SnapshotFiles {
+		if len(s.Damage) == 0 && s.Trailer != cluster.TrailerWrong {
+			revisions = append(revisions, s.DB.Value.Revision)
+		}
+	}
+	for _, b := range v.Facts.Backups.Value {
+		if !b.Foreign && !b.Failed {
+			revisions = append(revisions, b.Revision)
+		}
+	}
+	for _, other := range all {
+		if other.Refusal.IsZero() && other.Revision > c.Revision {
+			revisions = append(revisions, other.Revision)
+		}
+	}
+	return slices.ContainsFunc(revisions, func(r int64) bool { return r >= c.Successor })
 }
 
 // whyUnusable explains why a copy cannot be restored, or returns the zero Text. A damaged WAL is no

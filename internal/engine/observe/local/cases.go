@@ -1,0 +1,164 @@
+package local
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/snapshots"
+	"github.com/salvor-project/salvor/internal/host/transport"
+)
+
+// maxRecords is how many cases a host reports.
+const maxRecords = 20
+
+// mirroredCase is what a host's mirror says about a recovery, a repair, or the rollback or cleanup of one.
+type mirroredCase struct {
+	cluster.CaseRecord
+	built cluster.ID
+	// movedData is true once a data dir may have been moved aside, and placedData once a new one may be in place.
+	movedData, placedData bool
+	// keptMembersData is true if the case rebuilt from the members' own data, so that it gave nothing up.
+	keptMembersData bool
+}
+
+// mirroredCases is ordered by name, newest first.
+type mirroredCases []mirroredCase
+
+// mirroredCases reads the mirrors on this host, except those of tasks.
+func (h localHost) mirroredCases() (all mirroredCases) {
+	for _, journal := range h.journals() {
+		dir := filepath.Dir(journal)
+		head := readPlanHead(filepath.Join(dir, "plan.json"))
+		if !slices.Contains([]string{"", "repair", "downgrade"}, head.task) {
+			continue
+		}
+		c := mirroredCase{Name: filepath.Base(dir), Undoes: head.undoes, Repair: head.task != "", keptMembersData: head.source.Kind == "survivor"}
+		lockedFor := transport.LockedFor(filepath.Dir(filepath.Dir(dir)))
+		c.Running = lockedFor != "" && (lockedFor == c.Name || lockedFor == c.Undoes)
+		lines, _ := os.ReadFile(journal) // an unreadable journal contributes nothing
+		for line := range bytes.Lines(lines) {
+			c.apply(line)
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+// planHead has the first fields of a plan.
+type planHead struct {
+	task, undoes string
+	source       struct{ Kind string }
+}
+
+// readPlanHead does not read the steps, which can take megabytes.
+func readPlanHead(path string) (head planHead) {
+	f, err := os.Open(path)
+	if err != nil {
+		return head
+	}
+	defer f.Close()
+	fields := map[json.Token]any{"task": &head.task, "undoes": &head.undoes, "source": &head.source}
+	d := json.NewDecoder(f)
+	for name, err := d.Token(); err == nil && name != "source"; {
+		if name, err = d.Token(); err == nil {
+			err = d.Decode(cmp.Or(fields[name], any(new(json.RawMessage))))
+		}
+	}
+	return head
+}
+
+// apply adds one line of the journal.
+func (c *mirroredCase) apply(line []byte) {
+	var e struct {
+		Seq         int64
+		At, After   time.Time
+		Event, Step string
+		Error       string
+		Result      json.RawMessage
+	}
+	if json.Unmarshal(line, &e) != nil {
+		return
+	}
+	c.Entries, c.Finished = e.Seq, e.Event == "ended" && e.Error == ""
+	if e.Event == "began" {
+		c.Began = cluster.BeganAt(e.At, e.After)
+	}
+	kind, _, _ := strings.Cut(e.Step, "@")
+	switch kind {
+	case "set-aside":
+		c.movedData = true
+	case "put-in-place":
+		c.placedData = true
+	case "build-member":
+		var built struct {
+			ClusterID cluster.ID
+			Revision  int64
+		}
+		if json.Unmarshal(e.Result, &built) == nil && built.ClusterID != 0 {
+			c.built, c.BuiltRevision = built.ClusterID, max(c.BuiltRevision, built.Revision)
+		}
+	}
+}
+
+func (all mirroredCases) records() (out []cluster.CaseRecord) {
+	for _, c := range all[:min(len(all), maxRecords)] {
+		out = append(out, c.CaseRecord)
+	}
+	return out
+}
+
+// builtClusters returns the IDs of the clusters that the cases have built.
+func (all mirroredCases) builtClusters() (ids []cluster.ID) {
+	for _, c := range all {
+		if c.built != 0 && !slices.Contains(ids, c.built) {
+			ids = append(ids, c.built)
+		}
+	}
+	return ids
+}
+
+// builtRevision returns the highest first revision of a cluster that was put in place, and so may have served.
+func (all mirroredCases) builtRevision() (highest int64) {
+	for _, c := range all {
+		if c.placedData {
+			highest = max(highest, c.BuiltRevision)
+		}
+	}
+	return highest
+}
+
+// leftoversOf returns where the cases may have left data of a member that nobody has given up: the old and
+// the new data dir of an unfinished rebuild, and the old one of a rebuild from the members' own data.
+func (all mirroredCases) leftoversOf(m cluster.Member) (out []snapshots.Leftover) {
+	for _, c := range all {
+		rollingBack := slices.ContainsFunc(all, func(o mirroredCase) bool { return !o.Finished && cluster.IsRollbackOf(o.Name, c.Name) })
+		rolledBack := slices.ContainsFunc(all, func(o mirroredCase) bool { return o.Finished && cluster.IsRollbackOf(o.Name, c.Name) })
+		givenUp := c.Finished && !c.keptMembersData && !rollingBack
+		if givenUp || rolledBack || c.BuiltRevision == 0 {
+			continue
+		}
+		tag := ".salvor-" + c.Name // see plan.dirSwaps
+		paths := []string{m.DataDir + tag, filepath.Join(m.DataDir, "member"+tag)}
+		if c.movedData {
+			paths = append(paths, m.DataDir+tag+".new", filepath.Join(m.DataDir, tag+".new"))
+		}
+		for _, path := range paths {
+			out = append(out, snapshots.Leftover{Path: path, Successor: c.BuiltRevision})
+		}
+	}
+	return out
+}
+
+// mayHaveLostData reports whether a data dir is gone or damaged, or has recently started empty.
+func mayHaveLostData(disk cluster.Known[cluster.DataDir]) bool {
+	d := disk.Value
+	startedEmpty := d.Log.Value.FromBootstrap && d.DB.Value.Revision < cluster.YoungClusterLimit
+	return disk.OK && (!d.HasWrites() || len(d.Damage) > 0 || startedEmpty)
+}

@@ -1,0 +1,58 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+)
+
+// Attempt is an unfinished case that a later plan supersedes.
+type Attempt struct {
+	Case string `json:"case"`
+	// Source is where it took the data from, and Loss is the loss that was approved for it.
+	Source string         `json:"source,omitempty"`
+	Loss   selection.Loss `json:"loss"`
+	// Replaced is true if the later plan continues with the data that this case has built, so its loss has happened.
+	Replaced bool `json:"replaced,omitempty"`
+	// Built and BuiltRevision are the ID and the first revision of the cluster that it has built, if any.
+	Built         cluster.ID `json:"built,omitempty"`
+	BuiltRevision int64      `json:"builtRevision,omitempty"`
+	// Rewind is the ID of the source if the case was to take the cluster back to it, and has started no member on that data.
+	Rewind string `json:"rewind,omitempty"`
+}
+
+// Attempts returns the attempts that a successor of this unfinished plan supersedes, oldest first.
+func (p Plan) Attempts(done Progress) []Attempt {
+	own := Attempt{Case: p.Case, Source: p.Source.Name(), Loss: p.Loss, Built: done.Built, BuiltRevision: done.BuiltRevision}
+	if p.Rewinds() && p.Source.Stored() && !p.hasBegun(done, action.KindStartMember) {
+		own.Rewind = p.Source.ID
+	}
+	return append(slices.Clone(p.Earlier), own)
+}
+
+// earlierAttempts returns the attempts that the plan supersedes, and marks those whose data it continues with.
+func (b *builder) earlierAttempts() []Attempt {
+	all, source := slices.Clone(b.choices.Attempts), b.plan.Source
+	for i, a := range all {
+		hasItsMembers := !source.Stored() && a.Built != 0 && b.diag.ClusterID.Value == a.Built
+		descends := a.BuiltRevision > 0 && source.Reached() >= a.BuiltRevision // every rebuild raises the revision
+		all[i].Replaced = hasItsMembers || descends
+	}
+	return all
+}
+
+// CarriedLosses returns the superseded attempts whose loss has happened, other than those that lost nothing.
+func (p Plan) CarriedLosses() []Attempt {
+	return slices.DeleteFunc(slices.Clone(p.Earlier), func(a Attempt) bool { return !a.Replaced || a.Loss.None() })
+}
+
+// DroppedRewind returns the superseded attempt whose rewind this plan neither continues nor replaces by its own.
+func (p Plan) DroppedRewind() (Attempt, bool) {
+	if len(p.Earlier) == 0 || p.Rewinds() {
+		return Attempt{}, false
+	}
+	last := p.Earlier[len(p.Earlier)-1]
+	return last, last.Rewind != "" && !last.Replaced && last.Source != p.Source.Name()
+}

@@ -1,0 +1,35 @@
+package report
+
+import (
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+)
+
+// withCarriedLoss adds what the superseded attempts have lost to the description of a plan's own loss.
+func (o Options) withCarriedLoss(p plan.Plan, mark Mark, own string) (Mark, string) {
+	var parts []string
+	for _, a := range p.CarriedLosses() {
+		parts = append(parts, o.sayf("The unfinished case %s has restored %s.", a.Case, a.Source), o.lossText(a.Loss))
+		if mark != MarkBad {
+			mark = lossMark(a.Loss)
+		}
+	}
+	switch {
+	case len(parts) == 0:
+		return mark, own
+	case p.Loss.None():
+		own = o.sayf("This plan adds no loss to that.")
+	default:
+		own = o.sayf("In addition: %s", own)
+	}
+	return mark, o.joinSentences(append(parts, own)...)
+}
+
+// supersedes names the unfinished case that a plan takes over from.
+func (s *screen) supersedes(p plan.Plan) {
+	if a, dropped := p.DroppedRewind(); dropped {
+		s.item(MarkWarn, s.o.sayf("This plan does NOT go back to %s, as the unfinished case %s was to. For that, run `%s`.", a.Source, a.Case, selection.RestoreCommand(a.Rewind)))
+	} else if len(p.Earlier) > 0 {
+		s.item(MarkNone, s.o.sayf("It supersedes the unfinished case %s.", p.Earlier[len(p.Earlier)-1].Case))
+	}
+}

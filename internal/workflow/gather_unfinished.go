@@ -1,0 +1,102 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/needs"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+)
+
+// addUnfinished adds the case that has stopped before its last step to the facts. A recovery continues that case if
+// it can. Otherwise its plan inherits the case's loss.
+func (g *gathering) addUnfinished(ctx context.Context) {
+	record, _ := g.Facts.Cases().Unfinished()
+	c, err := g.readCase(ctx, record)
+	if err != nil {
+		g.Facts.Unfinished = cluster.UnfinishedCase{Name: record.Name, Step: "?", Obstacle: i18n.ErrorText(err)}
+		return
+	}
+	p := *c.Plan
+	attempts := p.Attempts(ProgressOf(ctx, g.fleet, p, c.Journal))
+	last := c.Journal[len(c.Journal)-1]
+	stepFailed := last.Event == casefile.EventEnded && !last.Interrupted
+	u := cluster.UnfinishedCase{Name: c.Name, Step: string(casefile.StoppedAt(p, c.Journal)), Failed: stepFailed || p.TakesOver(),
+		Obstacle: ChangedData(ctx, g.fleet, c, g.observation()), Rewind: attempts[len(attempts)-1].Rewind}
+	if p.Source.Stored() {
+		u.LossySource = p.Source.Name()
+	}
+	g.Facts.Unfinished = u
+	if g.Goal == needs.ForRecovery {
+		g.choices.Attempts, g.Continues = attempts, g.mayContinue && u.Continues() && g.asksFor(p)
+	}
+}
+
+// asksFor reports whether the command that is running asks for nothing else than an earlier plan does.
+func (g *gathering) asksFor(p plan.Plan) bool {
+	now, source := g.Facts.Config, g.Source.String()
+	sameSource := g.Source == cluster.Source{} || source == p.Source.ID || source == p.Source.Origin
+	sameMoves := len(now.Moves) == 0 || now.Moves.String() == p.Config.Moves.String()
+	newlyGone := slices.ContainsFunc(now.Hosts, func(h cluster.Host) bool {
+		before, _ := p.Config.Host(h.Name)
+		return h.Gone && !before.Gone
+	})
+	return sameSource && sameMoves && !newlyGone && (p.Downgrade != nil || !g.Downgrade)
+}
+
+// inheritRewind makes a recovery go back to the source of an unfinished restore, if the diagnosis calls for that.
+func (g *gathering) inheritRewind() {
+	rewind := g.Facts.Unfinished.Rewind
+	if g.Goal == needs.ForRecovery && g.Source == (cluster.Source{}) && rewind != "" && g.Diagnosis.Step.Source == rewind {
+		g.Source, g.Rewind = cluster.ParseSource(rewind), true
+	}
+}
+
+// readCase reads a case from its directory, or from a host if that knows more of it. A recovery also stores a
+// case that it finds only on the hosts, because it will continue it or report on it.
+func (g *gathering) readCase(ctx context.Context, record cluster.CaseRecord) (casefile.Case, error) {
+	caseDir, err := casefile.Open(filepath.Join(g.w.Cases, record.Name))
+	isLocal := err == nil
+	if isLocal {
+		if c, err := caseDir.Load(); err == nil && c.Plan != nil && c.Record().Entries >= record.Entries {
+			return c, nil
+		}
+	}
+	i := slices.IndexFunc(g.Facts.Hosts, func(h cluster.HostFacts) bool { return slices.Contains(h.Cases, record) })
+	mirror, err := ReadMirror(ctx, g.fleet, g.Facts.Hosts[i].Name, record.Name)
+	if err != nil {
+		return casefile.Case{}, err
+	}
+	c, err := mirror.Parse(record.Name)
+	if err == nil && (c.Plan == nil || len(c.Journal) == 0) {
+		err = i18n.Errorf("the mirror of case %s is incomplete", record.Name)
+	}
+	if err == nil && !isLocal && g.Goal == needs.ForRecovery {
+		err = g.w.SaveMirror(record.Name, mirror)
+	}
+	return c, cmp.Or(err, ctx.Err())
+}
+
+// UnfinishedError reports that a recovery made no plan, because an interrupted case is the way on.
+type UnfinishedError struct{ Case string }
+
+// Text returns the message.
+func (e UnfinishedError) Text() i18n.Text {
+	return i18n.Textf("case %s was interrupted, and can be continued", e.Case)
+}
+
+// Error implements error.
+func (e UnfinishedError) Error() string { return e.Text().String() }
+
+// Hint returns the command that continues the case.
+func (e UnfinishedError) Hint() i18n.Text {
+	return i18n.Textf("continue with `salvor case resume %s`", e.Case)
+}
+
+// Unwrap returns plan.ErrRefused.
+func (e UnfinishedError) Unwrap() error { return plan.ErrRefused }
