@@ -231,7 +231,7 @@ func (s *fixture) newestCase() casefile.Directory {
 	var newest string
 	var at time.Time
 	for _, e := range entries {
-		info, err := os.Stat(s.path("cases", e.Name(), casefile.FactsFile))
+		info, err := os.Stat(s.path("cases", e.Name(), casefile.DiagnosisFile))
 		if err == nil && info.ModTime().After(at) {
 			newest, at = e.Name(), info.ModTime()
 		}

@@ -29,13 +29,14 @@ func (w *Workflow) earlierCases(current string) iter.Seq[casefile.Directory] {
 	}
 }
 
-// recentFacts returns the names and facts of the newest earlier cases that have facts.
+// recentFacts returns the names and facts of the newest earlier cases that have a diagnosis. A rollback has
+// none: its facts describe the data that it has given up.
 func (w *Workflow) recentFacts(current string) iter.Seq2[string, cluster.Facts] {
 	return func(yield func(string, cluster.Facts) bool) {
 		read := 0
 		for caseDir := range w.earlierCases(current) {
 			var f cluster.Facts
-			if caseDir.Read(casefile.FactsFile, &f) != nil {
+			if _, err := os.Stat(caseDir.Path(casefile.DiagnosisFile)); err != nil || caseDir.Read(casefile.FactsFile, &f) != nil {
 				continue
 			}
 			if read++; !yield(caseDir.Name(), f) || read == maxCasesSearched {

@@ -26,15 +26,16 @@ func (g *gathering) addUnfinished(ctx context.Context) {
 	attempts := p.Attempts(ProgressOf(ctx, g.fleet, p, c.Journal))
 	last := c.Journal[len(c.Journal)-1]
 	stepFailed := last.Event == casefile.EventEnded && !last.Interrupted
-	u := cluster.UnfinishedCase{Name: c.Name, Step: string(casefile.StoppedAt(p, c.Journal)), Failed: stepFailed || p.TakesOver(),
+	u := cluster.UnfinishedCase{Name: c.Name, Step: string(casefile.StoppedAt(p, c.Journal)), NeedsOperator: stepFailed || p.TakesOver(),
 		Obstacle: ChangedData(ctx, g.fleet, c, g.observation()), Rewind: attempts[len(attempts)-1].Rewind}
 	if p.Source.Stored() {
 		u.LossySource = p.Source.Name()
 	}
-	g.Facts.Unfinished = u
 	if g.Goal == needs.ForRecovery {
-		g.choices.Attempts, g.Continues = attempts, g.mayContinue && u.Continues() && g.asksFor(p)
+		u.NeedsOperator = u.NeedsOperator || !g.mayContinue || !g.asksFor(p)
+		g.choices.Attempts, g.Continues = attempts, u.Continues()
 	}
+	g.Facts.Unfinished = u
 }
 
 // asksFor reports whether the command that is running asks for nothing else than an earlier plan does.

@@ -27,7 +27,7 @@ func TestIdentityFromAnEarlierCase(t *testing.T) {
 		w := &Workflow{Cases: t.TempDir()}
 		caseDir, err := casefile.Create(w.Cases, casefile.NewName(s.Facts.At, "prod", "0000"))
 		if err == nil {
-			err = caseDir.Write(casefile.FactsFile, s.Facts)
+			err = errors.Join(caseDir.Write(casefile.FactsFile, s.Facts), caseDir.Write(casefile.DiagnosisFile, struct{}{}))
 		}
 		if err != nil {
 			t.Fatal(err)

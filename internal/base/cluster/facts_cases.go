@@ -134,8 +134,9 @@ type UnfinishedCase struct {
 	Name string `json:"name"`
 	// Step is the step at which it stopped.
 	Step string `json:"step,omitempty"`
-	// Failed is true if a step failed. Otherwise the case was interrupted.
-	Failed bool `json:"failed,omitempty"`
+	// NeedsOperator is true if only an operator may decide to resume it: a step has failed, it is a
+	// takeover, or the current command asks for another plan.
+	NeedsOperator bool `json:"needsOperator,omitempty"`
 	// Obstacle says why it can no longer be resumed. It is zero if it can.
 	Obstacle i18n.Text `json:"obstacle,omitzero"`
 	// LossySource is the snapshot or backup that it restores, if any. Such a source is never proven to lose nothing.
@@ -145,4 +146,6 @@ type UnfinishedCase struct {
 }
 
 // Continues reports whether the way on is to resume the case, without fixing anything first.
-func (c UnfinishedCase) Continues() bool { return c.Name != "" && c.Obstacle.IsZero() && !c.Failed }
+func (c UnfinishedCase) Continues() bool {
+	return c.Name != "" && c.Obstacle.IsZero() && !c.NeedsOperator
+}

@@ -39,7 +39,7 @@ func (p Plan) ChangedData(seen, now cluster.Facts, sources []selection.Candidate
 		if h, _ := now.Host(m.Host); !h.Reached.OK {
 			continue
 		}
-		c := memberData{plan: p, member: m, progress: done, quorumServes: quorumServes(now, p.Expect.ClusterID)}
+		c := memberData{plan: p, member: m, progress: done, quorumServes: p.Expect.ClusterID != 0 && quorumServes(now, p.Expect.ClusterID)}
 		c.seen, _ = seen.Member(m.Name)
 		c.now, _ = now.Member(m.Name)
 		if why := c.change(); !why.IsZero() {
@@ -146,7 +146,7 @@ func (c memberData) changeOfReplaced() i18n.Text {
 func (c memberData) isCoveredAnyway() bool {
 	id, _ := identityOf(c.now)
 	justApproved := !c.progress.Resumed && serves(c.seen)
-	followsQuorum := c.quorumServes && c.plan.Expect.ClusterID != 0 && id == c.plan.Expect.ClusterID
+	followsQuorum := c.quorumServes && id == c.plan.Expect.ClusterID && c.seen.Disk.Value.HasWrites()
 	return justApproved || followsQuorum
 }
 

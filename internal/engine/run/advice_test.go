@@ -16,7 +16,7 @@ func TestStoppedTaskHasItsAdvice(t *testing.T) {
 		undoes, want string
 	}{
 		{plan.TaskVelero, "", "velero restore describe"},
-		{plan.TaskVelero, "earlier", "nothing is lost"},
+		{plan.TaskVelero, "earlier", "fix the cause, then run"},
 		{plan.TaskRebind, "", "salvor case resume"},
 		{plan.TaskPowerOff, "", "salvor cluster power on"},
 		{plan.TaskFence, "", "salvor cluster standby unfence"},

@@ -1,0 +1,64 @@
+package local
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+func TestMirroredCases(t *testing.T) {
+	m := newFakeHost(t, newCA(t))
+	write := func(name, plan, journal string) {
+		m.write("/var/lib/salvor/cases/"+name+"/plan.json", []byte(plan))
+		m.write("/var/lib/salvor/cases/"+name+"/journal.jsonl", []byte(journal))
+	}
+	const (
+		began = `{"seq":1,"at":"2026-01-02T03:04:05Z","event":"began"}` + "\n"
+		built = `{"seq":2,"event":"done","step":"build-member@cp-1","result":{"clusterID":"b1","revision":1000000080}}` + "\n"
+		ended = `{"seq":3,"event":"ended"}` + "\n"
+	)
+	write("1", `{"id":"x","source":{"kind":"survivor"},"steps":[`, began+built+ended)
+	write("2", `{"id":"x","task":"undelete","source":{}}`, began)
+	write("3", `{"id":"x","task":"repair","source":{}}`, began+`{"seq":2,"event":"ended","error":"disk full"}`+"\n")
+	write("3-rollback-1", `{"task":"repair","undoes":"3","source":{}}`, `{"seq":1,"at":"2026-01-02T03:00:00Z","after":"2026-01-02T03:04:05Z","event":"began"}`+"\ncut off")
+	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	want := []cluster.CaseRecord{
+		{Name: "3-rollback-1", Began: at.Add(time.Millisecond), Entries: 1, Repair: true, Undoes: "3"},
+		{Name: "3", Began: at, Entries: 2, Repair: true},
+		{Name: "1", Began: at, Entries: 3, Finished: true, BuiltRevision: 1000000080},
+	}
+	if diff := cmp.Diff(want, m.facts().Cases); diff != "" {
+		t.Errorf("cases (-want +got):\n%s", diff)
+	}
+}
+
+func TestLeftoversThatNobodyGaveUp(t *testing.T) {
+	const old, built = "/d.salvor-a", "/d.salvor-a.new"
+	rebuild := func(finished, fromMembers, moved bool) mirroredCase {
+		return mirroredCase{Name: "a", Finished: finished, BuiltRevision: 1e9, keptMembersData: fromMembers, movedData: moved}
+	}
+	for name, c := range map[string]struct {
+		cases      mirroredCases
+		old, built bool
+	}{
+		"unfinished":                {mirroredCases{rebuild(false, false, true)}, true, true},
+		"only built":                {mirroredCases{rebuild(false, false, false)}, true, false},
+		"rebuilt from the members":  {mirroredCases{rebuild(true, true, true)}, true, true},
+		"restored from a backup":    {mirroredCases{rebuild(true, false, true)}, false, false},
+		"restore being rolled back": {mirroredCases{rebuild(true, false, true), {Name: "a-rollback-1"}}, true, true},
+		"rolled back":               {mirroredCases{rebuild(false, true, true), {Name: "a-rollback-1", Finished: true}}, false, false},
+		"replaced one member":       {mirroredCases{{Name: "a", movedData: true}}, false, false},
+	} {
+		var paths []string
+		for _, l := range c.cases.leftoversOf(cluster.Member{DataDir: "/d"}) {
+			paths = append(paths, l.Path)
+		}
+		if slices.Contains(paths, old) != c.old || slices.Contains(paths, built) != c.built {
+			t.Errorf("%s: got %q, want the old data dir: %v, and the built one: %v", name, paths, c.old, c.built)
+		}
+	}
+}
