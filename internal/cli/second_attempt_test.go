@@ -12,8 +12,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// killAt runs a command, kills it before its first step of the given kind, and returns its case.
-func (s *fixture) killAt(kind action.Kind, args ...string) casefile.Directory {
+// interruptAt runs a command, kills it before its first step of the given kind, and returns its case.
+func (s *fixture) interruptAt(kind action.Kind, args ...string) casefile.Directory {
 	s.t.Helper()
 	o := faults{WaitAt: string(kind), Waiting: s.path("waiting-" + string(kind))}
 	p, finish := s.startPaused(o, args...)
@@ -38,7 +38,7 @@ func (e processResult) wantSaid(t testing.TB, phrases ...string) {
 
 func TestIntegrationRecoverContinuesFromAnyWorkstation(t *testing.T) {
 	s := newFixture(t, "all-lost")
-	first := s.killAt(action.KindStartMember, s.recoverArgs()...).Name()
+	first := s.interruptAt(action.KindStartMember, s.recoverArgs()...).Name()
 	s.changeWorkstation()
 	s.brief = true
 	s.must(exit.Findings, "diagnose").wantSaid(t, "Case "+first+" was interrupted", "salvor case resume "+first)
@@ -54,7 +54,7 @@ func TestIntegrationRecoverContinuesFromAnyWorkstation(t *testing.T) {
 
 func TestIntegrationLaterCaseInheritsTheLossAndSupersedes(t *testing.T) {
 	s := newFixture(t, "all-lost")
-	first := s.killAt(action.KindAwaitQuorum, s.recoverArgs()...).Name()
+	first := s.interruptAt(action.KindAwaitQuorum, s.recoverArgs()...).Name()
 	check(t, s.cluster.KillAll())
 	check(t, os.RemoveAll(s.cluster.DataDir("m2")))
 	check(t, os.RemoveAll(s.cluster.DataDir("m3")))
@@ -80,7 +80,7 @@ func TestIntegrationLaterCaseInheritsTheLossAndSupersedes(t *testing.T) {
 // The survivor's data dir was moved aside, and its disk then lost. Only the directories that the case has built are left.
 func TestIntegrationHalfPlacedCopiesAreSources(t *testing.T) {
 	s := newFixture(t, "majority-lost")
-	first := s.killAt(action.KindPutInPlace, "recover", "--yes")
+	first := s.interruptAt(action.KindPutInPlace, "recover", "--yes")
 	for _, name := range demo.Names() {
 		check(t, os.RemoveAll(s.cluster.DataDir(name)))
 	}
@@ -106,12 +106,12 @@ func TestIntegrationInterruptedRewind(t *testing.T) {
 		}
 	}
 	k.marker("a mistake")
-	k.killAt(action.KindBuildMember, restore...)
+	k.interruptAt(action.KindBuildMember, restore...)
 	k.must(exit.OK, "recover", "--yes")
 	want("last night", "a second recover")
 
 	// The members are started by hand, and accept writes that the approval does not cover.
-	stale := k.killAt(action.KindSetAside, restore...).Name()
+	stale := k.interruptAt(action.KindSetAside, restore...).Name()
 	check(t, k.cluster.Start(wait.Context(t)))
 	k.marker("written since")
 	k.must(exit.Findings, "diagnose").wantSaid(t, "Case "+stale+" was to take the cluster back")

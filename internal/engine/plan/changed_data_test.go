@@ -118,7 +118,11 @@ func TestChangedData(t *testing.T) {
 		"replace, joined by the case":  {oneLost(), rejoined, progressOf("set-aside@m3", "start-member@m3"), ""},
 		"replace, the quorum is lost":  {damaged(), grown(damaged().Dead("m1", "m2"), 9, "m3"), progressOf(), "m3 has accepted writes"},
 	} {
-		got := planFor(t, c.seen).ChangedData(c.seen.Facts, c.now.Facts, diagnose.Diagnose(c.now.Facts).Candidates, c.done)
+		p := planFor(t, c.seen)
+		if p.Expect.BuiltBy == "" {
+			c.done.Built = 0
+		}
+		got := p.ChangedData(c.seen.Facts, c.now.Facts, diagnose.Diagnose(c.now.Facts).Candidates, c.done)
 		if got.IsZero() != (c.want == "") || !strings.Contains(got.String(), c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

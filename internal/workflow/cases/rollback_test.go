@@ -154,7 +154,7 @@ func TestPlanRollbackOfReplacedKeys(t *testing.T) {
 			if !c.unfinished {
 				f.journal(f.dir, f.done(steps[0].ID, action.PutFilesResult{}))
 			}
-			p, err := PlanRollback(t.Context(), f.fleet(), f.dir, task)
+			p, err := planRollback(t.Context(), f.fleet(), f.dir, task, cluster.Facts{})
 			if c.refusal != "" {
 				checkRefused(t, err, plan.ErrIrreversible, c.refusal)
 				return

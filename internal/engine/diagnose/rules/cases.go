@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -16,7 +17,7 @@ const (
 func caseRules() []rule {
 	return []rule{
 		{
-			code: CaseUnfinished, severity: Warning, transient: true,
+			code: CaseUnfinished, severity: Warning, needs: []Need{NeedHost}, transient: true,
 			find: findUnfinishedCase, params: []string{"step"},
 			title:   "A case is unfinished",
 			finding: "Case {subject} stopped at step {step}, and the data is still as it left it.",
@@ -24,7 +25,7 @@ func caseRules() []rule {
 			wrong:   "Starting the members by hand: some may have the old data and some the new.",
 		},
 		{
-			code: RewindUnfinished, severity: Warning, transient: true,
+			code: RewindUnfinished, severity: Warning, needs: []Need{NeedHost}, transient: true,
 			find: findUnfinishedRewind, params: []string{"source", "why"},
 			title:   "A restore has not taken place",
 			finding: "Case {subject} was to take the cluster back to {source}, but stopped before that and cannot be resumed: {why}.",
@@ -32,7 +33,7 @@ func caseRules() []rule {
 			wrong:   "Assuming that the mistake which the restore was to undo is gone.",
 		},
 		{
-			code: CaseAbandoned, severity: Info, transient: true,
+			code: CaseAbandoned, severity: Info, needs: []Need{NeedHost}, transient: true,
 			find: findAbandonedCase, params: []string{"why"},
 			title:   "A case was overtaken by events",
 			finding: "Case {subject} is unfinished, and cannot be resumed: {why}.",
@@ -42,8 +43,16 @@ func caseRules() []rule {
 	}
 }
 
+// unfinishedCase returns what is known of the case that the hosts' mirrors show as unfinished.
+func unfinishedCase(v view.Cluster) cluster.UnfinishedCase {
+	if _, found := v.Facts.Cases().Unfinished(); !found {
+		return cluster.UnfinishedCase{}
+	}
+	return v.Facts.Unfinished
+}
+
 func findUnfinishedCase(v view.Cluster) []occurrence {
-	c := v.Facts.Unfinished
+	c := unfinishedCase(v)
 	if c.Name == "" || !c.Obstacle.IsZero() {
 		return nil
 	}
@@ -51,7 +60,7 @@ func findUnfinishedCase(v view.Cluster) []occurrence {
 }
 
 func findUnfinishedRewind(v view.Cluster) []occurrence {
-	c := v.Facts.Unfinished
+	c := unfinishedCase(v)
 	if c.Obstacle.IsZero() || c.Rewind == "" {
 		return nil
 	}
@@ -59,7 +68,7 @@ func findUnfinishedRewind(v view.Cluster) []occurrence {
 }
 
 func findAbandonedCase(v view.Cluster) []occurrence {
-	c := v.Facts.Unfinished
+	c := unfinishedCase(v)
 	if c.Obstacle.IsZero() || c.Rewind != "" {
 		return nil
 	}

@@ -10,16 +10,18 @@ import (
 
 func backupFixtures() []Fixture {
 	snap := func(w *World) *cluster.SnapshotFacts { return &w.Facts.Hosts[0].Snapshots[0] }
+	const name, interrupted = "20260102-030305-test-k3f9", "it takes a recovery that is killed, as in the tests of internal/cli"
 	changed := i18n.Verbatim("m1 has accepted writes that this case has not seen")
 	unfinished := func(obstacle i18n.Text, rewind string) func(*World) {
 		return func(w *World) {
-			w.Facts.Unfinished = cluster.UnfinishedCase{Name: "20260102-030405-prod-k3f9", Step: "stop-member@m1", Obstacle: obstacle, Rewind: rewind}
+			w.Facts.Unfinished = cluster.UnfinishedCase{Name: name, Step: "stop-member@m1", Obstacle: obstacle, Rewind: rewind}
+			w.Facts.Hosts[0].Cases = []cluster.CaseRecord{{Name: name, Began: observedAt().Add(-time.Minute), Entries: 3}}
 		}
 	}
 	return []Fixture{
-		{Code: rules.CaseUnfinished, Break: unfinished(i18n.Text{}, "")},
-		{Code: rules.RewindUnfinished, Break: unfinished(changed, "snapshot:hm1:/backup/nightly.db")},
-		{Code: rules.CaseAbandoned, Break: unfinished(changed, "")},
+		{Code: rules.CaseUnfinished, Uncaptured: interrupted, Break: unfinished(i18n.Text{}, "")},
+		{Code: rules.RewindUnfinished, Uncaptured: interrupted, Break: unfinished(changed, "snapshot:hm1:/backup/nightly.db")},
+		{Code: rules.CaseAbandoned, Uncaptured: interrupted, Break: unfinished(changed, "")},
 		{Code: rules.BackupUnusable, Break: func(w *World) { snap(w).Trailer = cluster.TrailerWrong }},
 		{Code: rules.BackupUnusable, Break: func(w *World) {
 			snap(w).Damage = []cluster.Damage{{Kind: cluster.DamageDB, What: "page 7 has the wrong type"}}
