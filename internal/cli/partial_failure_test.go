@@ -128,11 +128,7 @@ func (s *fixture) skipReasons() string {
 // killAt starts a recovery, and kills it when a step of this kind begins.
 func (s *fixture) killAt(kind action.Kind) {
 	s.t.Helper()
-	o := faults{WaitAt: string(kind), Waiting: s.path("waiting")}
-	p, finish := s.startPaused(o, s.recoverArgs()...)
-	check(s.t, p.Kill())
-	finish()
-	s.checkLocksReleased()
+	s.interruptAt(kind, s.recoverArgs()...)
 }
 
 // TestIntegrationHostDiesDuringRecovery resumes while one host is down. The others must recover

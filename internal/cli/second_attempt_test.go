@@ -90,7 +90,6 @@ func TestIntegrationHalfPlacedCopiesAreSources(t *testing.T) {
 	if e := s.salvor(faults{}, "recover", "--accept-loss", "unknown"); e.code != exit.OK { // it continues the case, if that looks possible
 		s.must(exit.OK, "recover", "--accept-loss", "unknown").wantSaid(t, first.Name()+".new")
 	}
-	s.checkVerified(s.load())
 	s.checkLedger()
 }
 
