@@ -23,6 +23,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/workflow/progress"
+	"github.com/salvor-project/salvor/internal/workflow/suspects"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -181,7 +182,7 @@ func (a addOnWorld) triesOneHypothesisAtATime() {
 		a.want(corefilePath, "metadata labels team", "network")
 		a.want(systemCore+"configmaps/unrelated", "data file", "proxy")
 		a.rollBack(ran)
-		tried = append(tried, cluster.Remedy{Steps: d.Repairs()[0].Repair}.Summary())
+		tried = append(tried, suspects.Tried(d.Repairs())...)
 	}
 	if d, p, _ := a.repair(withPods().DNSCrashes(), tried...); p.ID != "" || d.Next != "salvor cluster changes" {
 		a.Errorf("after %q: got the plan %q and next %q, want no more plans", tried, p.ID, d.Next)
@@ -239,7 +240,7 @@ func (a addOnWorld) triesADeletionOnce() {
 	d, _, ran := a.repair(dnsIsSilent())
 	a.want(corefilePath, "data file", "forward")
 	a.rollBack(ran)
-	a.repair(dnsIsSilent(), cluster.Remedy{Steps: d.Repairs()[0].Repair}.Summary())
+	a.repair(dnsIsSilent(), suspects.Tried(d.Repairs())...)
 	a.want(corefilePath, "data", "<nil>")
 }
 

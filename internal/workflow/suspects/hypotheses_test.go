@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
@@ -57,6 +59,19 @@ func TestOnlyAWorkloadsOwnRecentEventCounts(t *testing.T) {
 		event := recreate.Object{Body: fields{"involvedObject": fields{"kind": "ReplicaSet", "name": c.replicaSet}, "lastTimestamp": ago(c.age)}}
 		if got := isCurrentEventOf(event, worklist.Ref{Kind: "Deployment", Name: "coredns"}, now); got != c.want {
 			t.Errorf("the event of %s, %s ago, counts: %v, want %v", c.replicaSet, c.age, got, c.want)
+		}
+	}
+}
+
+func TestOnlyTheSameUndoCountsAsTried(t *testing.T) {
+	undoOf := func(name string) hypothesis {
+		return hypothesis{changes: []changes.Change{{ID: "c1", Object: worklist.Ref{Kind: "ConfigMap", Name: name}}}}
+	}
+	var q Question
+	q.Facts.Config.Inquiry.Tried = Tried([]diagnose.Outage{{Undoes: true, Repair: []i18n.Text{i18n.Verbatim("restart it"), undoOf("coredns-custom").text()}}})
+	for name, want := range map[string]bool{"coredns-custom": true, "coredns": false} {
+		if got := q.hasTried(undoOf(name)); got != want {
+			t.Errorf("%s: got tried = %v, want %v", name, got, want)
 		}
 	}
 }

@@ -5,10 +5,10 @@ package suspects
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/changes"
@@ -127,8 +127,21 @@ func (q Question) firstToTry(ctx context.Context, fleet *rpc.Fleet, list []chang
 	return hypothesis{}, undo.Preview{}, nil
 }
 
+// Tried returns the entries of cluster.Inquiry.Tried for repairs that have not helped. An undo is the last step
+// of its repair, and is identified without the steps before it.
+func Tried(repairs []diagnose.Outage) (entries []string) {
+	for _, o := range repairs {
+		if o.Undoes {
+			entries = append(entries, o.Repair[len(o.Repair)-1].String())
+		} else {
+			entries = append(entries, cluster.Remedy{Steps: o.Repair}.Summary())
+		}
+	}
+	return entries
+}
+
 func (q Question) hasTried(h hypothesis) bool {
-	return slices.ContainsFunc(q.Facts.Config.Inquiry.Tried, func(summary string) bool { return strings.Contains(summary, h.text().String()) })
+	return slices.Contains(q.Facts.Config.Inquiry.Tried, h.text().String())
 }
 
 // dryRun reports whether the undo of a hypothesis would write any of its objects.

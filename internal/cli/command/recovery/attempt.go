@@ -21,6 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/certificates"
+	"github.com/salvor-project/salvor/internal/workflow/suspects"
 )
 
 // maxPlans limits the plans of one command, in case each repair seems to uncover a new cause.
@@ -120,10 +121,7 @@ func (a *attempt) showSetback() {
 // undo rolls back a repair that has not helped. It returns the summaries of its remedies.
 func (a *attempt) undo(ctx context.Context) (remedies []string, err error) {
 	a.sess.UI.Noticef("The error is the same as before, so that repair is undone before another is tried.")
-	for _, o := range a.diagnosis.Repairs() {
-		remedies = append(remedies, cluster.Remedy{Steps: o.Repair}.Summary())
-	}
-	return remedies, casescmd.RollBackQuietly(ctx, a.sess, a.result.CaseDir.Dir, a.approval)
+	return suspects.Tried(a.diagnosis.Repairs()), casescmd.RollBackQuietly(ctx, a.sess, a.result.CaseDir.Dir, a.approval)
 }
 
 // finish prints the result, and returns the command's error. earlier is the attempt that failed before this one, or nil.
