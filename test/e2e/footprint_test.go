@@ -45,8 +45,7 @@ func TestIntegrationDiagnoseWritesOnlyItsBinary(t *testing.T) {
 	for path, how := range after {
 		for _, n := range l.nodes {
 			program := strings.HasPrefix(path, filepath.Join(n.stateDir, "bin", "salvor-"))
-			record := strings.HasPrefix(path, filepath.Join(n.stateDir, "bin", ".salvor-"))
-			if program || record || path == n.stateDir || path == filepath.Join(n.stateDir, "bin") {
+			if program || path == n.stateDir || path == filepath.Join(n.stateDir, "bin") {
 				delete(after, path)
 			}
 			if program && !strings.HasPrefix(how, "-rwx------") {

@@ -44,47 +44,30 @@ safe() {
 };
 `
 
-// verifyFunctions verifies the binary $n in the working directory against the SHA-256 $sum.
-//
-//	crc      prints the CRC and size of a file. It prints nothing before coreutils 9,
-//	         which added -a, because an older cksum is no faster than SHA-256.
-//	inode    prints the binary's device, inode number and ctime
-//	record   saves the output of both for a binary whose SHA-256 is right
-//	intact   compares the binary with the record, and hashes it if they differ
-//
-// Every write changes the ctime. The CRC detects bit rot and data lost in a crash, which do not.
-// The record is only a cache, so it may be missing, damaged or impossible to write.
-const verifyFunctions = `
-crc() { cksum -a crc 2>/dev/null <"$1"; };
-inode() { stat -c "%d %i %.9Z" "./$n" 2>/dev/null; };
-record() {
-  if [ -n "$1" ] && [ -n "$2" ]; then (set -C; rm -f "./.$n" && say "$sum $1 $2" >"./.$n") 2>/dev/null; fi;
-  return 0;
-};
+// intactFunction verifies the binary $n in the working directory: its owner, its mode and its SHA-256 $sum.
+const intactFunction = `
 intact() {
   if [ -z "$(find "./$n" -prune -type f -user "$me" -perm 0700 -print)" ]; then return 1; fi;
-  if [ ! -x "./$n" ]; then return 1; fi;
-  set -- "$(crc "./$n")" "$(inode)";
-  if [ -f "./.$n" ] && [ -O "./.$n" ] && read -r saved <"./.$n" && [ "$saved" = "$sum $1 $2" ]; then return 0; fi;
-  [ "$(digest "./$n")" = "$sum" ] && record "$@";
+  [ -x "./$n" ] && [ "$(digest "./$n")" = "$sum" ];
 };
 `
 
 // pruneFunctions removes what earlier uploads have left.
 //
 //	running   tests whether a process runs a file. Its coordinator may start more sessions from it.
-//	used      sets the access time, even on a noatime mount. It prefers the record, which holds the binary's ctime.
+//	used      sets the access time, even on a noatime mount.
 //	recent    tests whether another version was installed or verified in the last hour. Its
 //	          coordinator may be between two sessions.
 //	prune     removes the other binaries in the working directory, except those whose name is $1.
-//	          A partial file that an upload has claimed is left for a day.
+//	          A partial file that an upload has claimed is left for a day. Earlier releases
+//	          stored a hidden file beside each binary.
 const pruneFunctions = `
 running() {
   for exe in /proc/[0-9]*/exe; do if [ "$exe" -ef "$1" ]; then return 0; fi; done;
   return 1;
 };
-used() { if [ -f "./.$n" ]; then touch -ac "./.$n"; else touch -ac "./$n"; fi; };
-recent() { [ "$1" != "$n" ] && [ "$1" = "${1%%.*}" ] && [ -n "$(find "./$1" "./.$1" -prune -amin -60 2>/dev/null)" ]; };
+used() { touch -ac "./$n"; };
+recent() { [ "$1" != "$n" ] && [ "$1" = "${1%%.*}" ] && [ -n "$(find "./$1" -prune -amin -60 2>/dev/null)" ]; };
 prune() {
   find . -type f -name "salvor-*.part.*" -mtime +0 -exec rm -f {} +;
   for old in salvor-???????????? salvor-????????????.part salvor-????????????.bad.*; do
@@ -111,7 +94,7 @@ const statusIntact = "100"
 //
 //	$1 directory   $2 name   $3 SHA-256   $4 a random suffix   $5 size in bytes   $6 spare directories
 //
-// Until it receives "go", it only updates the record and creates a spare directory.
+// Until it receives "go", it only sets the binary's access time and creates a spare directory.
 // Lines marked ← come from the coordinator:
 //
 //	system OS MACHINE
@@ -128,7 +111,7 @@ const statusIntact = "100"
 // An attempt claims the partial file by renaming it, so that two coordinators never write to the
 // same file, and renames it back on failure. Nothing is fsynced, because the binary is always
 // verified before it is run. That also catches damage from a power failure.
-const uploadScript = scriptFunctions + verifyFunctions + pruneFunctions + `
+const uploadScript = scriptFunctions + intactFunction + pruneFunctions + `
 d=$1 n=$2 sum=$3 mine=$2.part.$4 size=$5 have=none same=;
 if ! command -v sha256sum >/dev/null; then die "sha256sum is not installed"; fi;
 say "system $(uname -s) $(uname -m)";
@@ -172,7 +155,6 @@ if [ -n "$same" ]; then
 else
   case $c in cat) cat;; *) "$c" -d -q -c;; esac >>"./$mine";
 fi;
-checksum=$(crc "./$mine");
 got=$(digest "./$mine");
 if [ "$got" != "$sum" ]; then
   back;
@@ -180,14 +162,13 @@ if [ "$got" != "$sum" ]; then
 fi;
 if [ "$have" = bad ]; then mv -f "./$n" "./$n.bad.$4" || die "cannot move the existing file aside"; fi;
 mv -f "./$mine" "./$n" || die "cannot rename the uploaded file";
-record "$checksum" "$(inode)";
 for spare in $6; do
   if [ "$spare" != "$d" ] && owned "$spare"; then (cd "$spare" && prune "" && rmdir "$spare") 2>/dev/null; fi;
 done;
 say "placed $got";
 `
 
-// removeScript removes all complete and partial salvor binaries and their records from the
+// removeScript removes all complete and partial salvor binaries and their hidden files from the
 // directory $1 and the spare directories $2, and each directory itself if it is then empty.
 const removeScript = scriptFunctions + `
 empty() {

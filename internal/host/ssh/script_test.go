@@ -4,8 +4,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -47,44 +45,22 @@ func (h loggingHost) connect(t *testing.T) (Upload, string) {
 	return m.Stats().Upload, oneLine(string(log))
 }
 
-func TestIntegrationBinaryIsHashedOnlyAfterAChange(t *testing.T) {
+func TestIntegrationOneSessionVerifiesAndRunsTheBinary(t *testing.T) {
 	t.Parallel()
-	if exec.Command("cksum", "-a", "crc").Run() != nil {
-		t.Skip("cksum is older than coreutils 9")
-	}
 	h := newLoggingHost(t)
-	installed, _ := h.connect(t)
-	for _, c := range []struct{ change, want string }{
-		{`true`, "session"},
-		{`chmod 700 $0`, "session hash"},
-		{`true`, "session"},
-		{`cp -p $0 new && mv new $0`, "session hash"},
-		{`: >.$0`, "session hash"},
-		{`rm .$0 && mkdir .$0`, "session hash"}, // the record cannot be written
-	} {
-		change := exec.Command("sh", "-c", c.change, filepath.Base(installed.Path))
-		change.Dir = h.opts.binDir()
-		if err := change.Run(); err != nil {
-			t.Fatal(err)
-		}
-		if got, log := h.connect(t); log != c.want || got.Sent != 0 {
-			t.Errorf("after %q: %q and %+v, want %q and no upload", c.change, log, got, c.want)
-		}
+	h.connect(t)
+	if got, log := h.connect(t); log != "session hash" || got.Sent != 0 {
+		t.Errorf("got %q and %+v, want one session, one hash and no upload", log, got)
 	}
 }
 
-// Bit rot changes the content, but nothing that stat shows.
 func TestIntegrationBitRotIsRepaired(t *testing.T) {
 	t.Parallel()
-	for _, cksum := range []string{`exec /usr/bin/cksum "$@"`, "exit 1"} {
-		h := newLoggingHost(t)
-		fakeProgram(t, h.tools+"/stat", "echo 1 2 3")
-		fakeProgram(t, h.tools+"/cksum", cksum)
-		installed, _ := h.connect(t)
-		fakeProgram(t, installed.Path, strings.Replace(smallSalvor, "# a", "# c", 1))
-		if got, _ := h.connect(t); !got.Replaced {
-			t.Errorf("cksum is %q: the binary was not replaced: %+v", cksum, got)
-		}
+	h := newLoggingHost(t)
+	installed, _ := h.connect(t)
+	fakeProgram(t, installed.Path, strings.Replace(smallSalvor, "# a", "# c", 1))
+	if got, _ := h.connect(t); !got.Replaced {
+		t.Errorf("the binary was not replaced: %+v", got)
 	}
 }
 

@@ -137,7 +137,7 @@ func TestIntegrationUploadResumes(t *testing.T) {
 	if p.Resumed != st.Size() || p.Resumed < 1<<20 || p.Sent > size-p.Resumed {
 		t.Errorf("%+v, the part held %d", p, st.Size())
 	}
-	if n := fileNames(t, o.binDir()); strings.TrimPrefix(n, ".salvor-"+sha[:12]+" ") != "salvor-"+sha[:12] {
+	if n := fileNames(t, o.binDir()); n != "salvor-"+sha[:12] {
 		t.Errorf("the directory contains %s", n)
 	}
 }

@@ -132,11 +132,11 @@ func checkSameVersion(protocol int, theirs, ours string) error {
 	if protocol == Protocol && theirs == ours {
 		return nil
 	}
-	return versionMismatch(i18n.Errorf("%w: the remote side has protocol %d, version %q; this side has protocol %d, version %q", ErrVersion, protocol, theirs, Protocol, ours))
-}
-
-func versionMismatch(err error) error {
-	return &Failure{Code: CodeVersion, Hint: i18n.Textf("use the same version of salvor on both sides, including the node binaries (salvor-linux-ARCH)"), Err: err}
+	return &Failure{
+		Code: CodeVersion,
+		Hint: i18n.Textf("use the same version of salvor on both sides, including the node binaries (salvor-linux-ARCH)"),
+		Err:  i18n.Errorf("%w: the remote side has protocol %d, version %q; this side has protocol %d, version %q", ErrVersion, protocol, theirs, Protocol, ours),
+	}
 }
 
 func (s *server) takeLock(_ context.Context, owner Owner) (any, error) {

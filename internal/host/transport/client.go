@@ -82,14 +82,11 @@ func Dial(ctx context.Context, t Transport, opts DialOptions) (_ *Client, err er
 	return c, nil
 }
 
-// handshake checks the version on this side too, because an older host may not reject a mismatch.
+// handshake fails if the host has another version, which it rejects.
 func (c *Client) handshake(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.opts.HelloTimeout, 30*time.Second))
 	defer cancel()
-	if err := c.Call(ctx, methodHello, helloParams{Protocol: Protocol, Version: c.opts.Version, Silence: cmp.Or(c.opts.Silence, silenceTimeout)}, &c.hello, nil); err != nil {
-		return err
-	}
-	return checkSameVersion(c.hello.Protocol, c.hello.Version, c.opts.Version)
+	return c.Call(ctx, methodHello, helloParams{Protocol: Protocol, Version: c.opts.Version, Silence: cmp.Or(c.opts.Silence, silenceTimeout)}, &c.hello, nil)
 }
 
 // Host returns the host's name as it appears in errors.

@@ -46,7 +46,7 @@ func (c Content) send(ctx context.Context, r *frameReader, w *frameWriter, compr
 	if err != nil {
 		return err
 	}
-	if err := w.writeJSON(frameStart, start{Protocol: bulkProtocol, Files: 1, Bytes: c.Size}); err != nil {
+	if err := w.writeJSON(frameStart, start{Files: 1, Bytes: c.Size}); err != nil {
 		return err
 	}
 	whole := fileDigest{Size: c.Size, SHA256: c.SHA256}
@@ -58,7 +58,7 @@ func (c Content) send(ctx context.Context, r *frameReader, w *frameWriter, compr
 		return err
 	}
 	if !o.Complete { // if the file exists, the receiver compares it and reports any difference
-		if err := c.sendData(ctx, w, o, compress); err != nil {
+		if err := c.sendData(ctx, w, compress); err != nil {
 			return err
 		}
 	}
@@ -68,12 +68,12 @@ func (c Content) send(ctx context.Context, r *frameReader, w *frameWriter, compr
 	return w.write(frameEnd, nil)
 }
 
-func (c Content) sendData(ctx context.Context, w *frameWriter, o offer, compress bool) error {
+func (c Content) sendData(ctx context.Context, w *frameWriter, compress bool) error {
 	to, err := newDataWriter(w, compress)
 	if err != nil {
 		return err
 	}
-	to.allowFast = o.Fast
+	to.allowFast = true
 	defer w.keepAlive(ctx, c.keepalive)() // a slow or stalled source must not count as an idle connection
 	in, err := c.Open(ctx)
 	if err != nil {

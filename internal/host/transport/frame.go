@@ -43,8 +43,6 @@ const (
 	chunkSize = 1 << 20
 	// maxFrame is the maximum payload size, in bytes. The largest payloads are offers of many files.
 	maxFrame = 16 << 20
-	// bulkProtocol is the version of the frame format.
-	bulkProtocol = 1
 )
 
 // fileDigest describes a file, or a prefix of a file, that one side has.
@@ -56,20 +54,16 @@ type fileDigest struct {
 
 // offer lists what the receiver already has.
 type offer struct {
-	Protocol int `json:"protocol"`
 	// Complete indicates that the destination itself exists. It is compared and never written.
 	Complete bool         `json:"complete"`
 	Files    []fileDigest `json:"files"`
-	// Fast indicates that the receiver can decode frameFast.
-	Fast bool `json:"fast,omitempty"`
 }
 
 // start announces what the sender is about to send.
 type start struct {
-	Protocol int   `json:"protocol"`
-	Dir      bool  `json:"dir"`
-	Files    int   `json:"files"`
-	Bytes    int64 `json:"bytes"`
+	Dir   bool  `json:"dir"`
+	Files int   `json:"files"`
+	Bytes int64 `json:"bytes"`
 }
 
 // header starts one file. Its data begins at byte From.

@@ -40,13 +40,12 @@ func TestDialHostile(t *testing.T) {
 		wait bool
 		want string
 	}{
-		"greeting":     {"Welcome to this machine\n", true, "Welcome"},
-		"ended":        {"", false, "fake session ended"},
-		"silent":       {"", true, "deadline"},
-		"half a line":  {`{"jsonrpc":"2.0","id":1,"res`, false, "truncated"},
-		"wrong answer": {`{"jsonrpc":"2.0","id":1,"result":{"protocol":99}}` + "\n", true, "version mismatch"},
-		"not JSON":     {"{{{{\n", true, ""},
-		"other shape":  {`{"jsonrpc":"2.0","id":1,"result":"x"}` + "\n", true, "decode"},
+		"greeting":    {"Welcome to this machine\n", true, "Welcome"},
+		"ended":       {"", false, "fake session ended"},
+		"silent":      {"", true, "deadline"},
+		"half a line": {`{"jsonrpc":"2.0","id":1,"res`, false, "truncated"},
+		"not JSON":    {"{{{{\n", true, ""},
+		"other shape": {`{"jsonrpc":"2.0","id":1,"result":"x"}` + "\n", true, "decode"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -84,7 +83,7 @@ func (i overriding) Start(ctx context.Context, args ...string) (transport.Stream
 }
 
 func TestRelayHostile(t *testing.T) {
-	start := rawFrame('S', `{"protocol":1,"dir":false,"files":1,"bytes":4}`)
+	start := rawFrame('S', `{"dir":false,"files":1,"bytes":4}`)
 	for name, c := range map[string]struct {
 		command, what string
 		wait          bool
@@ -99,8 +98,7 @@ func TestRelayHostile(t *testing.T) {
 		"sender is huge":       {"send", "S\xff\xff\xff\xff", true, "too large"},
 		"receiver silent":      {"receive", "", true, transport.ErrIdle.Error()},
 		"receiver ends":        {"receive", "", false, "fake session ended"},
-		"receiver lies":        {"receive", rawFrame('O', `{"protocol":1}`) + rawFrame('R', "{}"), true, "the receiver stored"},
-		"receiver's protocol":  {"receive", rawFrame('O', `{"protocol":2}`), true, "version mismatch"},
+		"receiver lies":        {"receive", rawFrame('O', `{}`) + rawFrame('R', "{}"), true, "the receiver stored"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -74,9 +74,6 @@ func (r *receiver) run(ctx context.Context) error {
 	if err := r.in.expect(frameStart, &s); err != nil {
 		return i18n.Errorf("read the transfer header: %w", err)
 	}
-	if s.Protocol != bulkProtocol {
-		return transferProtocolMismatch(s.Protocol)
-	}
 	if r.exists && r.isDir != s.Dir {
 		return r.existsError(i18n.Textf("one is a file and the other is a directory"))
 	}
@@ -101,7 +98,7 @@ func (r *receiver) run(ctx context.Context) error {
 
 // offer lists what the receiver already has, for the sender.
 func (r *receiver) offer() offer {
-	o := offer{Protocol: bulkProtocol, Complete: r.destinationExists, Fast: true}
+	o := offer{Complete: r.destinationExists}
 	for name, p := range r.existing {
 		o.Files = append(o.Files, fileDigest{Name: name, Size: p.size, SHA256: hexSum(p.sum)})
 	}

@@ -44,7 +44,7 @@ func sendAll(ctx context.Context, path string, r *frameReader, w *frameWriter) e
 	for _, h := range o.Files {
 		offered[h.Name] = h
 	}
-	s := start{Protocol: bulkProtocol, Dir: dir, Files: len(files)}
+	s := start{Dir: dir, Files: len(files)}
 	for _, f := range files {
 		s.Bytes += f.size
 	}
@@ -55,7 +55,7 @@ func sendAll(ctx context.Context, path string, r *frameReader, w *frameWriter) e
 	if err != nil {
 		return err
 	}
-	data.allowFast = o.Fast
+	data.allowFast = true
 	for _, f := range files {
 		if err := sendFile(ctx, f, offered[f.name], w, data); err != nil {
 			return err
@@ -64,19 +64,12 @@ func sendAll(ctx context.Context, path string, r *frameReader, w *frameWriter) e
 	return w.write(frameEnd, nil)
 }
 
-// readOffer reads what the receiver already has, and checks its protocol version.
+// readOffer reads what the receiver already has.
 func readOffer(r *frameReader) (o offer, err error) {
 	if err := r.expect(frameOffer, &o); err != nil {
 		return o, i18n.Errorf("read the receiver's file list: %w", err)
 	}
-	if o.Protocol != bulkProtocol {
-		return o, transferProtocolMismatch(o.Protocol)
-	}
 	return o, nil
-}
-
-func transferProtocolMismatch(remote int) error {
-	return versionMismatch(i18n.Errorf("%w: transfer protocol is %d on the remote side and %d on this side", ErrVersion, remote, bulkProtocol))
 }
 
 // listSourceFiles lists the files to send. In a directory, it skips symbolic links, subdirectories

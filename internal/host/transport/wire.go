@@ -91,7 +91,7 @@ func (l *lineChannel) Close() error {
 
 // Protocol is the version of the protocol between the coordinator and the hosts. It changes with
 // every incompatible change.
-const Protocol = 2
+const Protocol = 3
 
 // The names of the built-in methods.
 const (
