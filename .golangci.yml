@@ -90,7 +90,7 @@ linters:
             - {pkg: github.com, desc: "pure package: no third-party libraries"}
             - {pkg: go.etcd.io, desc: "pure package: no third-party libraries"}
             - {pkg: k8s.io, desc: "pure package: no third-party libraries"}
-          allow: [github.com/salvor-project/salvor, net/url$, net/netip$]
+          allow: [github.com/salvor-project/salvor, github.com/robfig/cron/v3$, net/url$, net/netip$]
         above:
           # No other package may depend on the command line, even in its tests.
           list-mode: lax

@@ -3,145 +3,83 @@
 package cron
 
 import (
+	"cmp"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
+	robfig "github.com/robfig/cron/v3"
+
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Schedule is a parsed cron expression. It has a resolution of one minute and uses UTC.
-type Schedule struct {
-	minute, hour, day, month, weekday uint64 // one bit per value
-	anyDay, anyWeekday                bool
-}
+// Schedule is a parsed cron expression. It has a resolution of one minute and uses UTC. The zero value is never due.
+type Schedule struct{ spec *robfig.SpecSchedule }
+
+// starBit marks a field of a SpecSchedule as unrestricted (spec.go in robfig/cron).
+const starBit = 1 << 63
+
+var (
+	aliases        = map[string]string{"@hourly": "0 * * * *", "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * 0", "@monthly": "0 0 1 * *"}
+	weekdayNumbers = strings.NewReplacer("sun", "0", "mon", "1", "tue", "2", "wed", "3", "thu", "4", "fri", "5", "sat", "6")
+	number         = regexp.MustCompile(`\d+`)
+)
 
 // Parse parses "MINUTE HOUR DAY MONTH WEEKDAY" as in crontab(5): numbers, *, lists, ranges, steps,
-// month and weekday names, and @hourly, @daily, @weekly and @monthly. If both day and weekday are
-// restricted, a time matches if either does.
+// month and weekday names, and @hourly, @daily, @weekly and @monthly. If neither day nor weekday
+// starts with *, a time matches if either does.
 func Parse(text string) (Schedule, error) {
-	var s Schedule
-	switch text {
-	case "@hourly":
-		text = "0 * * * *"
-	case "@daily", "@midnight":
-		text = "0 0 * * *"
-	case "@weekly":
-		text = "0 0 * * 0"
-	case "@monthly":
-		text = "0 0 1 * *"
-	}
-	fields := strings.Fields(text)
+	fields := strings.Fields(cmp.Or(aliases[text], text))
 	if len(fields) != 5 {
-		return s, i18n.Errorf("invalid schedule %q: got %d {field|fields}, want five (minute hour day month weekday)", text, len(fields))
+		return Schedule{}, i18n.Errorf("invalid schedule %q: got %d {field|fields}, want five (minute hour day month weekday)", text, len(fields))
 	}
-	for i, f := range []struct {
-		name     string
-		low, top int
-		names    string
-		into     *uint64
-	}{
-		{"minute", 0, 59, "", &s.minute}, {"hour", 0, 23, "", &s.hour}, {"day", 1, 31, "", &s.day},
-		{"month", 1, 12, "jan feb mar apr may jun jul aug sep oct nov dec", &s.month},
-		{"weekday", 0, 7, "sun mon tue wed thu fri sat", &s.weekday},
-	} {
-		bits, err := parseField(fields[i], f.low, f.top, strings.Fields(f.names))
-		if err != nil {
-			return s, i18n.Errorf("invalid schedule %q: %s: %w", text, f.name, err)
-		}
-		*f.into = bits
+	spec, err := parseFields(fields)
+	if err != nil {
+		return Schedule{}, i18n.Errorf("invalid schedule %q: %w", text, err)
 	}
-	s.weekday |= s.weekday >> 7 & 1 // 7 is Sunday too
-	s.anyDay, s.anyWeekday = strings.HasPrefix(fields[2], "*"), strings.HasPrefix(fields[4], "*")
+	s := Schedule{spec}
 	if s.Next(time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)).IsZero() {
-		return s, i18n.Errorf("invalid schedule %q: it matches no date", text)
+		return Schedule{}, i18n.Errorf("invalid schedule %q: it matches no date", text)
 	}
 	return s, nil
 }
 
-// parseField returns a bit for each value that a field selects, from low to top. names[0] stands for low.
-func parseField(text string, low, top int, names []string) (uint64, error) {
-	var bits uint64
-	for _, part := range strings.Split(text, ",") {
-		span, stepText, stepped := strings.Cut(part, "/")
-		step := 1
-		if stepped {
-			var err error
-			if step, err = strconv.Atoi(stepText); err != nil || step < 1 || step > top {
-				return 0, i18n.Errorf("invalid step %q", stepText)
+// parseFields corrects the library where it differs from crontab(5): it takes */90 minutes for every hour, lacks
+// the weekday 7, and counts */2 as a restriction of the day.
+func parseFields(fields []string) (*robfig.SpecSchedule, error) {
+	for i, top := range []int{59, 23, 31, 12, 7} {
+		for _, digits := range number.FindAllString(fields[i], -1) {
+			if n, _ := strconv.Atoi(digits); n > top { // an overflow gives the largest int
+				return nil, i18n.Errorf("%s is out of range (at most %d)", digits, top)
 			}
-		}
-		from, to := low, top
-		if span != "*" {
-			first, last, isRange := strings.Cut(span, "-")
-			var err error
-			if from, err = parseValue(first, low, top, names); err != nil {
-				return 0, err
-			}
-			switch {
-			case isRange:
-				if to, err = parseValue(last, low, top, names); err != nil {
-					return 0, err
-				}
-			case !stepped:
-				to = from
-			}
-		}
-		if from > to {
-			return 0, i18n.Errorf("the range %q starts after it ends", span)
-		}
-		for v := from; v <= to; v += step {
-			bits |= 1 << v
 		}
 	}
-	return bits, nil
-}
-
-// parseValue parses one number or name of a field.
-func parseValue(text string, low, top int, names []string) (int, error) {
-	for i, n := range names {
-		if strings.EqualFold(text, n) {
-			return low + i, nil
-		}
-	}
-	v, err := strconv.Atoi(text)
+	// The weekday is parsed in the place of the seconds, whose range includes 7.
+	weekday := weekdayNumbers.Replace(strings.ToLower(fields[4]))
+	parsed, err := robfig.NewParser(robfig.Second | robfig.Minute | robfig.Hour | robfig.Dom | robfig.Month).Parse(weekday + " " + strings.Join(fields[:4], " "))
 	if err != nil {
-		return 0, i18n.Errorf("%q is not a number", text)
+		return nil, err
 	}
-	if v < low || v > top {
-		return 0, i18n.Errorf("%d is out of range (%d to %d)", v, low, top)
+	spec := parsed.(*robfig.SpecSchedule) // only a descriptor gives another type
+	spec.Second, spec.Dow = 1, spec.Second&0x7f|spec.Second>>7&1
+	spec.Dom &^= starBit
+	if strings.ContainsAny(fields[2][:1]+fields[4][:1], "*?") {
+		spec.Dom |= starBit
 	}
-	return v, nil
+	return spec, nil
 }
 
 // Next returns the first scheduled minute after t. It returns the zero time if there is none within
-// nine years, which covers the longest gap between two leap days.
+// ten years, which covers the longest gap between two leap days.
 func (s Schedule) Next(t time.Time) time.Time {
-	t = t.UTC().Truncate(time.Minute).Add(time.Minute)
-	for end := t.AddDate(9, 0, 0); t.Before(end); {
-		switch {
-		case s.month>>t.Month()&1 == 0:
-			t = time.Date(t.Year(), t.Month()+1, 1, 0, 0, 0, 0, time.UTC)
-		case !s.matchesDay(t):
-			t = time.Date(t.Year(), t.Month(), t.Day()+1, 0, 0, 0, 0, time.UTC)
-		case s.hour>>t.Hour()&1 == 0:
-			t = t.Truncate(time.Hour).Add(time.Hour)
-		case s.minute>>t.Minute()&1 == 0:
-			t = t.Add(time.Minute)
-		default:
-			return t
-		}
+	if s.spec == nil {
+		return time.Time{}
 	}
-	return time.Time{}
-}
-
-// matchesDay applies cron's rule: if both day and weekday are restricted, either may match.
-func (s Schedule) matchesDay(t time.Time) bool {
-	day, weekday := s.day>>t.Day()&1 == 1, s.weekday>>t.Weekday()&1 == 1
-	if s.anyDay || s.anyWeekday {
-		return day && weekday
+	if next := s.spec.Next(t.UTC()); !next.IsZero() {
+		return next
 	}
-	return day || weekday
+	return s.spec.Next(t.UTC().AddDate(5, 0, 0)) // the library gives up after five years
 }
 
 // Last returns the last scheduled minute at or before t, or the zero time if there was none in the

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aymanbagabas/go-udiff/lcs"
+
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -23,8 +25,6 @@ const (
 	maxLineRunes = 400
 	// contextLines unchanged lines are kept around a change, in a diff of more than foldFrom lines.
 	contextLines, foldFrom = 6, 60
-	// maxCells limits the table that aligns the lines. Larger changes are shown as one replacement.
-	maxCells = 4 << 20
 )
 
 // YAML compares two versions of an object line by line, without its status and the metadata that the
@@ -63,49 +63,17 @@ func YAML(a, b map[string]any) ([]Line, error) {
 	return lines, nil
 }
 
-// Align returns the lines of a and b, with their longest common subsequence unchanged.
-func Align(a, b []string) []Line {
-	head, tail := 0, 0
-	for head < min(len(a), len(b)) && a[head] == b[head] {
-		head++
+// Align returns the lines of a and b, with a common subsequence unchanged. That is the longest one, unless more
+// than 100 lines differ. Then the search ends early, and the lines that it has not reached count as replaced.
+func Align(a, b []string) (out []Line) {
+	done := 0 // the index in a
+	for _, d := range lcs.DiffLines(a, b) {
+		out = append(out, linesOf("", a[done:d.Start])...)
+		out = append(out, linesOf(Deleted, a[d.Start:d.End])...)
+		out = append(out, linesOf(Created, b[d.ReplStart:d.ReplEnd])...)
+		done = d.End
 	}
-	for head+tail < min(len(a), len(b)) && a[len(a)-1-tail] == b[len(b)-1-tail] {
-		tail++
-	}
-	out, end := linesOf("", a[:head]), linesOf("", a[len(a)-tail:])
-	a, b = a[head:len(a)-tail], b[head:len(b)-tail]
-	i, j := 0, 0
-	if len(a)*len(b) <= maxCells {
-		for common := commonLengths(a, b); i < len(a) && j < len(b); {
-			switch {
-			case a[i] == b[j]:
-				out, i, j = append(out, Line{Text: a[i]}), i+1, j+1
-			case common[i+1][j] >= common[i][j+1]:
-				out, i = append(out, Line{Kind: Deleted, Text: a[i]}), i+1
-			default:
-				out, j = append(out, Line{Kind: Created, Text: b[j]}), j+1
-			}
-		}
-	}
-	return slices.Concat(out, linesOf(Deleted, a[i:]), linesOf(Created, b[j:]), end)
-}
-
-// commonLengths returns the length of the longest common subsequence of each a[i:] and b[j:].
-func commonLengths(a, b []string) [][]uint16 {
-	table := make([][]uint16, len(a)+1)
-	for i := range table {
-		table[i] = make([]uint16, len(b)+1)
-	}
-	for i := range slices.Backward(a) {
-		for j := range slices.Backward(b) {
-			if a[i] == b[j] {
-				table[i][j] = table[i+1][j+1] + 1
-			} else {
-				table[i][j] = max(table[i+1][j], table[i][j+1])
-			}
-		}
-	}
-	return table
+	return append(out, linesOf("", a[done:])...)
 }
 
 func linesOf(kind Kind, texts []string) (lines []Line) {

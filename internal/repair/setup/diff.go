@@ -79,7 +79,7 @@ func diffEntries(from, to []Entry) (lines []cluster.DiffLine) {
 	return lines
 }
 
-// Align returns the texts of both lists, with their longest common subsequence unchanged.
+// Align is objectdiff.Align for the texts of two lists.
 func Align(from, to []Entry) []objectdiff.Line {
 	texts := func(entries []Entry) (all []string) {
 		for _, e := range entries {

@@ -10,13 +10,10 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"gopkg.in/ini.v1"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/userfile"
 )
-
-// unnamedProfile is the INI parser's name for the lines before the first section.
-const unnamedProfile = "DEFAULT"
 
 var errNoKey = i18n.Errorf("no access key was found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or configure a credentials file")
 
@@ -105,18 +102,16 @@ func (p *keyProvider) Retrieve() (credentials.Value, error) {
 	return p.RetrieveWithCredContext(&credentials.CredContext{})
 }
 
-// profiles returns the section names of a credentials file, or nil if it cannot be read.
+// profiles returns the profiles of a credentials file, or nil if it cannot be read.
 func profiles(file string) (all []string) {
-	b, _ := os.ReadFile(file) // loading the credentials reports this error
-	for line := range strings.Lines(string(userfile.Decode(b))) {
-		line = strings.TrimSpace(line)
-		name := unnamedProfile
-		if head, _, closed := strings.Cut(line, "]"); closed && line[0] == '[' {
-			name = strings.TrimPrefix(head[1:], "profile ")
-		} else if len(all) > 0 || !strings.HasPrefix(line, "aws_access_key_id") { // only a key before the first section is unnamed
-			continue
-		}
-		if !slices.Contains(all, name) {
+	parsed, err := ini.Load(file)
+	if err != nil { // loading the credentials reports this error
+		return nil
+	}
+	for _, s := range parsed.Sections() {
+		name := strings.TrimPrefix(s.Name(), "profile ")
+		isProfile := name != ini.DefaultSection || s.HasKey("aws_access_key_id") // that has the lines before the first section
+		if isProfile && !slices.Contains(all, name) {
 			all = append(all, name)
 		}
 	}
