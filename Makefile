@@ -90,7 +90,8 @@ endif
 # test_pkgs lists the packages with a test whose declaration passes grep with the given arguments.
 test_pkgs = $(patsubst %/,%,$(sort $(dir $(shell grep -rE --include='*_test.go' --exclude-dir=tools --exclude-dir=testdata --exclude-dir='.?*' \
   '^func (Test|Fuzz|Example)' . | grep $(1) | cut -d: -f1))))
-UNIT_PKGS        = $(SLOW_PKGS) $(call test_pkgs,-v -e ':func TestIntegration' -e ' \*testing\.M')
+# All tests in lab/e2e need the lab, and would only skip themselves.
+UNIT_PKGS        = $(filter-out ./lab/e2e,$(SLOW_PKGS) $(call test_pkgs,-v -e ':func TestIntegration' -e ' \*testing\.M'))
 INTEGRATION_PKGS = $(filter-out $(SKIP_PKGS),$(SLOW_INTEGRATION_PKGS) $(call test_pkgs,':func TestIntegration'))
 
 .PHONY: test
