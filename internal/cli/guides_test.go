@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/test/guides"
 )
 
@@ -76,7 +77,12 @@ func (s *fixture) guideShell() guides.Shell {
 }
 
 func TestIntegrationGuideLostQuorum(t *testing.T) {
-	newFixture(t, "majority-lost").guideShell().Run(t, "quorum-lost")
+	s := newFixture(t, "majority-lost")
+	cfg := s.cluster.Config()
+	cfg.Witnesses = nil // the reader has none
+	_, err := config.Save(s.path("salvor.yaml"), cfg, config.SaveOptions{Force: true})
+	check(t, err)
+	s.guideShell().Run(t, "quorum-lost")
 }
 
 func TestIntegrationGuideExpiredCertificates(t *testing.T) {

@@ -38,7 +38,7 @@ func (a *Approval) AddRestoreCA(c *cobra.Command) {
 // AddFlags adds --yes and --accept-loss.
 func (a *Approval) AddFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&a.Yes, "yes", false, "do not prompt; approves only a plan that loses no data")
-	c.Flags().StringVar(&a.AcceptLoss, "accept-loss", "", "do not prompt; approve a plan up to this `LOSS`: a number of counted revisions, or \"unknown\" for any amount")
+	c.Flags().StringVar(&a.AcceptLoss, "accept-loss", "", "do not prompt; accept this `LOSS`: the number of revisions that the plan counts (more may be lost), or \"unknown\" for any amount")
 }
 
 // Begin rejects invalid flags before any host is contacted. If the flags approve in advance, the

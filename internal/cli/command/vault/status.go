@@ -53,8 +53,8 @@ target, and readable from the newest backup on.
 With --velero, check Velero's backups instead: why they failed, and which PVCs have no
 data in them. This reads only Velero's bucket, and needs no cluster and no salvor.yaml.
 
-The exit code is 0 if every objective is met, and 3 otherwise, so this is suitable for
-cron. Use -o prometheus to get metrics.`,
+The exit code is 0 if every objective is met, and 3 otherwise. That can include the time
+while a backup is being taken, so alert only if it lasts. Use -o prometheus to get metrics.`,
 		Args:    cobra.NoArgs,
 		PreRunE: sess.Formats("text", "json", "prometheus"),
 		RunE: func(c *cobra.Command, _ []string) error {
