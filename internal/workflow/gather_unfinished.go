@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/needs"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
@@ -22,20 +23,32 @@ func (g *gathering) addUnfinished(ctx context.Context) {
 		g.Facts.Unfinished = cluster.UnfinishedCase{Name: record.Name, Step: "?", Obstacle: i18n.ErrorText(err)}
 		return
 	}
-	p := *c.Plan
-	attempts := p.Attempts(ProgressOf(ctx, g.fleet, p, c.Journal))
-	last := c.Journal[len(c.Journal)-1]
-	stepFailed := last.Event == casefile.EventEnded && !last.Interrupted
-	u := cluster.UnfinishedCase{Name: c.Name, Step: string(casefile.StoppedAt(p, c.Journal)), NeedsOperator: stepFailed || p.TakesOver(),
+	p, done := *c.Plan, ProgressOf(ctx, g.fleet, c)
+	attempts := p.Attempts(done)
+	u := cluster.UnfinishedCase{Name: c.Name, Step: string(casefile.StoppedAt(p, c.Journal)), NeedsOperator: !g.continuesByItself(c, done),
 		Obstacle: ChangedData(ctx, g.fleet, c, g.observation()), Rewind: attempts[len(attempts)-1].Rewind}
 	if p.Source.Stored() {
 		u.LossySource = p.Source.Name()
+	}
+	if p.Task.EditsSetup() && g.Diagnosis.Scenario == diagnose.Healthy {
+		u.Obstacle = i18n.Textf("the cluster works without its remaining steps")
 	}
 	if g.Goal == needs.ForRecovery {
 		u.NeedsOperator = u.NeedsOperator || !g.mayContinue || !g.asksFor(p)
 		g.choices.Attempts, g.Continues = attempts, u.Continues()
 	}
-	g.Facts.Unfinished = u
+	if casefile.ChangedHosts(p, c.Journal) || u.Rewind != "" { // otherwise nothing is left of it
+		g.Facts.Unfinished = u
+	}
+}
+
+// continuesByItself reports whether an unfinished case with unchanged data is the way on. A repair is not,
+// because it says nothing about the outage that the cluster has now.
+func (g *gathering) continuesByItself(c casefile.Case, done plan.Progress) bool {
+	p, last := *c.Plan, c.Journal[len(c.Journal)-1]
+	stepFailed := last.Event == casefile.EventEnded && !last.Interrupted
+	betterSource := c.Diagnosis != nil && p.HasBetterSource(c.Diagnosis.Candidates, g.Diagnosis.Candidates, done)
+	return p.Task == "" && !p.TakesOver() && casefile.ChangedHosts(p, c.Journal) && !stepFailed && !betterSource
 }
 
 // asksFor reports whether the command that is running asks for nothing else than an earlier plan does.
@@ -47,7 +60,9 @@ func (g *gathering) asksFor(p plan.Plan) bool {
 		before, _ := p.Config.Host(h.Name)
 		return h.Gone && !before.Gone
 	})
-	return sameSource && sameMoves && !newlyGone && (p.Downgrade != nil || !g.Downgrade)
+	newlyDowngrades := g.Downgrade && p.Downgrade == nil
+	newlyBuildsAll := g.choices.Rebuild == plan.RebuildAll && p.ServesFirst()
+	return sameSource && sameMoves && !newlyGone && !newlyDowngrades && !newlyBuildsAll
 }
 
 // inheritRewind makes a recovery go back to the source of an unfinished restore, if the diagnosis calls for that.

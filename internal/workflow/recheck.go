@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -11,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -47,6 +49,12 @@ func (w *Workflow) Recheck(ctx context.Context, fleet *rpc.Fleet, caseDir casefi
 	if by := now.Facts.Cases().SupersededBy(own); by != "" {
 		return now, Superseded(p.Case, by)
 	}
+	for _, h := range fleet.Hosts() {
+		if seen, _ := now.Facts.Host(h.Name); h.Locked() && !seen.Reached.OK && slices.Contains(p.HostsWithReplacedData(), h.Name) {
+			err := i18n.Errorf("%w: %s is connected, but its data could not be checked: %s", plan.ErrInsufficientFacts, h.Name, seen.Reached.Explain())
+			return now, i18n.WithHint(err, "nothing was changed: run the same command again")
+		}
+	}
 	if !g.OnlyData {
 		if err := g.checkStale(c); err != nil {
 			return now, err
@@ -67,27 +75,33 @@ func Superseded(name, by string) error {
 // commandToStartOver returns the command that makes a new plan in place of a case's own.
 func (w *Workflow) commandToStartOver(c casefile.Case) string {
 	p := *c.Plan
-	if p.Undoes != "" {
+	switch {
+	case p.Undoes != "":
 		return "salvor case rollback " + cmdline.QuoteShell(p.Undoes)
-	}
-	if casefile.Begun(c.Journal) { // the data has changed, so the source must be chosen again
-		p.Source, p.Warnings, p.Downgrade = selection.Candidate{}, nil, nil
+	case p.TakesOver():
+		return "salvor cluster standby takeover"
+	case casefile.Begun(c.Journal): // the data has changed, so the source must be chosen again
+		p.Source, p.Warnings = selection.Candidate{}, nil
 	}
 	return w.replanCommand(p)
 }
 
 // ChangedData returns why a case must not go on with the data as it is now, or the zero Text.
 func ChangedData(ctx context.Context, fleet *rpc.Fleet, c casefile.Case, now Observation) i18n.Text {
+	if c.Plan.Task.EditsSetup() && c.Diagnosis != nil && c.Diagnosis.Level.Data == diagnose.D0 && now.Diagnosis.NeedsRecoveryOfData() {
+		return i18n.Textf("etcd has lost data since")
+	}
 	var seen cluster.Facts // without them, any data counts as unseen
 	if c.Facts != nil {
 		seen = *c.Facts
 	}
-	return c.Plan.ChangedData(seen, now.Facts, now.Diagnosis.Candidates, ProgressOf(ctx, fleet, *c.Plan, c.Journal))
+	return c.Plan.ChangedData(seen, now.Facts, now.Diagnosis.Candidates, ProgressOf(ctx, fleet, c))
 }
 
 // ProgressOf returns what a case has done. The hosts say which data dirs were moved aside, because a run
 // can end between a rename and its line in the journal.
-func ProgressOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, journal []casefile.Entry) plan.Progress {
+func ProgressOf(ctx context.Context, fleet *rpc.Fleet, c casefile.Case) plan.Progress {
+	p, journal := *c.Plan, c.Journal
 	done := plan.Progress{Resumed: casefile.Begun(journal), Begun: map[plan.StepID]bool{}, Done: map[plan.StepID]bool{}, Stopped: map[string]time.Time{}}
 	for _, e := range journal {
 		if e.Event != casefile.EventStarted && e.Event != casefile.EventDone {
@@ -96,7 +110,7 @@ func ProgressOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, journal []ca
 		done.Begun[e.Step], done.Done[e.Step] = true, done.Done[e.Step] || e.Event == casefile.EventDone
 		var stopped action.Stopped
 		if s, ok := p.Step(e.Step); ok && s.Action.Kind() == action.KindStopMember && json.Unmarshal(e.Result, &stopped) == nil {
-			done.Stopped[s.Action.Traits().Stops.Member] = stopped.At
+			done.Stopped[s.Action.Traits().Stops.Member] = cmp.Or(stopped.At, byHostClock(c.Facts, s.Host, e.At))
 		}
 	}
 	var built execute.Built
@@ -110,4 +124,16 @@ func ProgressOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, journal []ca
 		}
 	}
 	return done
+}
+
+// byHostClock converts a time in a journal that lacks the host's own. It returns the zero time if the facts lack that host's clock.
+func byHostClock(f *cluster.Facts, host string, at time.Time) time.Time {
+	if f == nil {
+		return time.Time{}
+	}
+	h, _ := f.Host(host)
+	if !h.Reached.OK || h.Asked.IsZero() {
+		return time.Time{}
+	}
+	return at.Add(h.Reached.Value.Clock.Sub(h.Asked))
 }

@@ -134,8 +134,8 @@ type UnfinishedCase struct {
 	Name string `json:"name"`
 	// Step is the step at which it stopped.
 	Step string `json:"step,omitempty"`
-	// NeedsOperator is true if only an operator may decide to resume it: a step has failed, it is a
-	// takeover, or the current command asks for another plan.
+	// NeedsOperator is true if only an operator may decide to resume it, for example because a step
+	// has failed or a better source has turned up.
 	NeedsOperator bool `json:"needsOperator,omitempty"`
 	// Obstacle says why it can no longer be resumed. It is zero if it can.
 	Obstacle i18n.Text `json:"obstacle,omitzero"`

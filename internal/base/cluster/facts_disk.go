@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -231,7 +232,9 @@ func (d DataDir) WALMatchesDB() bool {
 // HasWrites reports whether a client may have written to the data. A member that starts on an
 // empty directory creates files without any.
 func (d DataDir) HasWrites() bool {
-	unreadable := d.State == DirData && (!d.DB.OK || !d.Log.OK)
+	hasNoWAL := slices.ContainsFunc(d.Damage, func(x Damage) bool { return x.Kind == DamageWALMissing })
+	walUnreadable := !d.Log.OK && !hasNoWAL
+	unreadable := d.State == DirData && (!d.DB.OK || walUnreadable)
 	return unreadable || d.DB.Value.Revision > 1 || d.Log.Value.Writes > 0
 }
 

@@ -126,7 +126,7 @@ func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval
 }
 
 // ConfirmContinuation shows the plan of an interrupted case, and asks whether to finish it. Its loss
-// was approved when the case began, so --yes is enough.
+// was approved when the case began, so --yes is enough, unless other flags set a lower limit.
 func ConfirmContinuation(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval) error {
 	if out := TextOut(ui); out != nil {
 		if err := report.Plan(out, p, ui.Style()); err != nil {
@@ -135,6 +135,8 @@ func ConfirmContinuation(ctx context.Context, ui *console.UI, p plan.Plan, appro
 	}
 	yes := confirmation{"yes", i18n.New("ask.type-continue", "This plan was approved before. Run its remaining steps? Type yes: ")}
 	switch prompt := jobs.PromptOf(ctx); {
+	case approval.AcceptLoss != "" && !approval.acceptsLoss(p.Loss), approval.keepPods && len(p.Loss.UnknownPods) > 0:
+		return i18n.WithHint(console.ErrDeclined, "case %s loses more than these flags allow: to finish it anyway, pass only --yes", p.Case)
 	case approval.Preapproved():
 		return nil
 	case prompt != nil:

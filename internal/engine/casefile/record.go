@@ -1,9 +1,11 @@
 package casefile
 
 import (
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
@@ -42,4 +44,12 @@ func StoppedAt(p plan.Plan, entries []Entry) (id plan.StepID) {
 		return p.Steps[len(p.Steps)-1].ID
 	}
 	return id
+}
+
+// ChangedHosts reports whether a run has begun a step that may have changed a host.
+func ChangedHosts(p plan.Plan, entries []Entry) bool {
+	return slices.ContainsFunc(entries, func(e Entry) bool {
+		s, ok := p.Step(e.Step)
+		return ok && s.Action.Risk() != action.RiskNone && !e.Found && e.Event != EventSkipped // Found: the effect was already there
+	})
 }

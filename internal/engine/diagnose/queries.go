@@ -90,3 +90,6 @@ func HasOnlySetupProblems(f cluster.Facts, d Diagnosis) bool {
 func (d Diagnosis) HasOutvotedMember() bool {
 	return slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Outvoted })
 }
+
+// NeedsRecoveryOfData reports whether the members are known to lack the data that a quorum needs.
+func (d Diagnosis) NeedsRecoveryOfData() bool { return d.Level.Data != D0 && d.Level.Data != DUnknown }

@@ -30,10 +30,11 @@ func (d Diagnosis) Continues() bool {
 func caseStep(v view.Cluster, d Diagnosis) Step {
 	c := v.Facts.Unfinished
 	disabled := rules.Has(d.Findings, rules.LeftDisabled)
+	stillDown := disabled && d.Level.Availability == T3 // so no user has written since
 	switch {
-	case disabled && c.Obstacle.IsZero():
+	case disabled && c.Obstacle.IsZero() && !disabledBySuperseded(v.Facts):
 		return planStep(VerbResume) // a case is open, and a new one would start from its half-finished state
-	case c.Rewind != "" && (disabled || c.Obstacle.IsZero()): // the cluster has not gone on since
+	case c.Rewind != "" && (stillDown || c.Obstacle.IsZero()):
 		return restoreStep(c.Rewind)
 	case disabled && d.Scenario == Degraded:
 		return planStep(VerbRecover)
@@ -41,7 +42,18 @@ func caseStep(v view.Cluster, d Diagnosis) Step {
 	return Step{}
 }
 
-// LeftDisabledForGood reports whether components are disabled for a case that can no longer enable them.
+// disabledBySuperseded reports whether a host is still disabled for a case that a later one has taken over
+// from, as it is if that one could not reach it.
+func disabledBySuperseded(f cluster.Facts) bool {
+	history := f.Cases()
+	return slices.ContainsFunc(history, func(r cluster.CaseRecord) bool {
+		return history.SupersededBy(r) != "" && f.Unfinished.Name == "" && slices.ContainsFunc(f.Hosts, func(h cluster.HostFacts) bool {
+			return h.Node.UnitsDisabledBy == r.Name || h.Node.Kubernetes.Value.ManifestsDisabledBy == r.Name
+		})
+	})
+}
+
+// LeftDisabledForGood reports whether a recovery must enable components, because the case that disabled them no longer can.
 func (d Diagnosis) LeftDisabledForGood() bool {
-	return rules.Has(d.Findings, rules.LeftDisabled) && rules.Has(d.Findings, rules.CaseAbandoned, rules.RewindUnfinished)
+	return rules.Has(d.Findings, rules.LeftDisabled) && d.Step.Salvor.Verb == VerbRecover
 }

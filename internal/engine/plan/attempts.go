@@ -26,7 +26,7 @@ type Attempt struct {
 // Attempts returns the attempts that a successor of this unfinished plan supersedes, oldest first.
 func (p Plan) Attempts(done Progress) []Attempt {
 	own := Attempt{Case: p.Case, Source: p.Source.Name(), Loss: p.Loss, Built: done.Built, BuiltRevision: done.BuiltRevision}
-	if p.Rewinds() && p.Source.Stored() && !p.hasBegun(done, action.KindStartMember) {
+	if p.Rewinds() && p.Source.Stored() && p.Downgrade == nil && !p.hasBegun(done, action.KindStartMember) {
 		own.Rewind = p.Source.ID
 	}
 	return append(slices.Clone(p.Earlier), own)
@@ -55,4 +55,16 @@ func (p Plan) DroppedRewind() (Attempt, bool) {
 	}
 	last := p.Earlier[len(p.Earlier)-1]
 	return last, last.Rewind != "" && !last.Replaced && last.Source != p.Source.Name()
+}
+
+// HasBetterSource reports whether a backup has turned up that is ahead of the one which an unfinished recovery
+// restores, while the operator can still choose. seen and now are the sources of the case and the current ones.
+func (p Plan) HasBetterSource(seen, now []selection.Candidate, done Progress) bool {
+	if !p.Source.Stored() || p.Rewinds() || p.hasBegun(done, action.KindStartMember) {
+		return false
+	}
+	return slices.ContainsFunc(now, func(c selection.Candidate) bool {
+		_, wasSeen := selection.First(seen, func(o selection.Candidate) bool { return o.ID == c.ID })
+		return !wasSeen && p.isBehind(c)
+	})
 }

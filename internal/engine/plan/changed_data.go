@@ -29,17 +29,25 @@ type Progress struct {
 // does not cover that data. It returns the zero Text if the plan may run. seen are the facts that the plan was
 // made from, now are the current ones, and sources are the candidates of their diagnosis.
 //
-// It skips unreachable hosts, because no step changes them. Writes need a quorum, and so does the run, so at
-// least one member that it checks would have them.
+// It skips unreachable hosts, because no step changes them.
 func (p Plan) ChangedData(seen, now cluster.Facts, sources []selection.Candidate, done Progress) i18n.Text {
 	if p.Task != "" {
 		return i18n.Text{}
 	}
+	keptQuorum := slices.ContainsFunc(p.Config.Members, func(m cluster.Member) bool {
+		_, replaced := p.movesDataOf(m, action.KindSetAside)
+		is, _ := now.Member(m.Name)
+		return !replaced && serves(is) && is.Live.Value.ClusterID == p.Expect.ClusterID
+	})
 	for _, m := range p.Config.Members {
-		if h, _ := now.Host(m.Host); !h.Reached.OK {
+		h, _ := now.Host(m.Host)
+		if len(h.StillListening) > 0 && seen.IsGone(m.Host) && !p.hasBegun(done, action.KindStartMember) {
+			return i18n.Textf("%s was declared gone, but accepts connections", m.Host)
+		}
+		if !h.Reached.OK {
 			continue
 		}
-		c := memberData{plan: p, member: m, progress: done, quorumServes: p.Expect.ClusterID != 0 && quorumServes(now, p.Expect.ClusterID)}
+		c := memberData{plan: p, member: m, progress: done, keptQuorum: keptQuorum}
 		c.seen, _ = seen.Member(m.Name)
 		c.now, _ = now.Member(m.Name)
 		if why := c.change(); !why.IsZero() {
@@ -51,28 +59,33 @@ func (p Plan) ChangedData(seen, now cluster.Facts, sources []selection.Candidate
 
 // laterBackup names a backup that shows that the cluster has run again, although its disks no longer show that.
 func (p Plan) laterBackup(seen cluster.Facts, sources []selection.Candidate, done Progress) i18n.Text {
-	mayHaveServed := quorumServes(seen, 0) || p.hasBegun(done, action.KindStartMember)
+	mayHaveServed := quorumServes(seen) || p.hasBegun(done, action.KindStartMember)
 	if p.Expect.BuiltBy == "" || mayHaveServed {
 		return i18n.Text{}
 	}
 	for _, c := range sources {
-		isBackup := c.Kind == selection.FromSnapshot || c.Kind == selection.FromVault
-		if isBackup && c.Integrity != selection.Unusable && c.At.After(seen.At) && c.Reached() > p.Source.Reached() {
+		if p.isBehind(c) && c.At.After(seen.At) {
 			return i18n.Textf("%s is newer than the plan, and has data that its source lacks", c.ID)
 		}
 	}
 	return i18n.Text{}
 }
 
+// isBehind reports whether c is a usable backup that reaches further than the plan's source.
+func (p Plan) isBehind(c selection.Candidate) bool {
+	isBackup := c.Kind == selection.FromSnapshot || c.Kind == selection.FromVault
+	return isBackup && c.Integrity != selection.Unusable && c.Reached() > p.Source.Reached()
+}
+
 func (p Plan) hasBegun(done Progress, kind action.Kind) bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Action.Kind() == kind && done.Begun[s.ID] })
 }
 
-// quorumServes reports whether a member of the given cluster has a quorum. id 0 stands for any cluster.
-func quorumServes(f cluster.Facts, id cluster.ID) bool {
+// quorumServes reports whether any member has a quorum.
+func quorumServes(f cluster.Facts) bool {
 	return slices.ContainsFunc(f.Config.Members, func(m cluster.Member) bool {
 		seen, _ := f.Member(m.Name)
-		return serves(seen) && (id == 0 || seen.Live.Value.ClusterID == id)
+		return serves(seen)
 	})
 }
 
@@ -104,8 +117,8 @@ type memberData struct {
 	member    cluster.Member
 	progress  Progress
 	seen, now cluster.MemberFacts
-	// quorumServes is true if the cluster that the plan expects has a quorum now.
-	quorumServes bool
+	// keptQuorum is true if a member that the plan keeps has a quorum, in the cluster that the plan expects.
+	keptQuorum bool
 }
 
 func (c memberData) change() i18n.Text {
@@ -117,6 +130,23 @@ func (c memberData) change() i18n.Text {
 		return c.changeOfReplaced()
 	case slices.Contains(c.plan.Expect.Members, c.member.Name):
 		return c.changeOfKept()
+	case c.plan.Expect.BuiltBy != "":
+		return c.changeOfLeftOut()
+	}
+	return i18n.Text{}
+}
+
+// changeOfLeftOut checks a member that a rebuild does without. It must not have returned with a quorum or, while
+// the source can still be chosen again, with more data.
+func (c memberData) changeOfLeftOut() i18n.Text {
+	id, _ := identityOf(c.now)
+	disk := c.now.Disk.Value
+	isAhead := !c.seen.Disk.OK && disk.DB.Value.Revision+disk.Log.Value.RevisionsBeyondDB > c.plan.Source.Reached()
+	switch {
+	case serves(c.now) && id != c.progress.Built:
+		return isServing(c.member)
+	case isAhead && !c.plan.hasBegun(c.progress, action.KindStartMember):
+		return dataIsUnseen(c.member)
 	}
 	return i18n.Text{}
 }
@@ -129,12 +159,14 @@ func (c memberData) changeOfReplaced() i18n.Text {
 		return c.changeOfIdentity()
 	case !c.now.Disk.OK && (c.seen.Disk.OK || c.now.Live.OK):
 		return i18n.Textf("the data of %s cannot be read (%s), so it may have changed", name, c.now.Disk.Explain())
+	case c.now.Process.Value.DBDeleted && !c.seen.Process.Value.DBDeleted:
+		return i18n.Textf("%s runs on files that were deleted since, and may have their only copy", name)
 	case !is.HasWrites():
 		return c.changeOfIdentity()
 	case serves(c.now) && !serves(c.seen):
-		return i18n.Textf("%s is serving, and was not recovered by this case", name)
+		return isServing(c.member)
 	case !was.HasWrites():
-		return i18n.Textf("%s has data that this case has not seen", name)
+		return dataIsUnseen(c.member)
 	case hasMoreWrites(was, is) && !c.untouchedSinceStop():
 		return i18n.Textf("%s has accepted writes that this case has not seen", name)
 	}
@@ -146,7 +178,7 @@ func (c memberData) changeOfReplaced() i18n.Text {
 func (c memberData) isCoveredAnyway() bool {
 	id, _ := identityOf(c.now)
 	justApproved := !c.progress.Resumed && serves(c.seen)
-	followsQuorum := c.quorumServes && id == c.plan.Expect.ClusterID && c.seen.Disk.Value.HasWrites()
+	followsQuorum := c.keptQuorum && id == c.plan.Expect.ClusterID && c.seen.Disk.Value.HasWrites()
 	return justApproved || followsQuorum
 }
 
@@ -215,4 +247,22 @@ func dataIsGone(m cluster.Member) i18n.Text { return i18n.Textf("%s has lost its
 
 func dataIsForeign(m cluster.Member) i18n.Text {
 	return i18n.Textf("the data of %s was replaced, and not by this case", m.Name)
+}
+
+func dataIsUnseen(m cluster.Member) i18n.Text {
+	return i18n.Textf("%s has data that this case has not seen", m.Name)
+}
+
+func isServing(m cluster.Member) i18n.Text {
+	return i18n.Textf("%s is serving, and was not recovered by this case", m.Name)
+}
+
+// HostsWithReplacedData returns the hosts on which the plan moves a member's data aside.
+func (p Plan) HostsWithReplacedData() (hosts []string) {
+	for _, m := range p.Config.Members {
+		if _, replaced := p.movesDataOf(m, action.KindSetAside); replaced {
+			hosts = append(hosts, m.Host)
+		}
+	}
+	return hosts
 }

@@ -77,6 +77,10 @@ func TestChangedData(t *testing.T) {
 	newSnapshot.Facts.Hosts[0].Snapshots[0].Modified = newSnapshot.Facts.At.Add(time.Hour)
 	rejoined := stories.Serving()
 	rejoined.Member("m3").Live.Value.MemberID++
+	gone := stories.Serving().NoQuorum("m1").GivenUp("m2", "m3")
+	deleted, triedToJoin := survivor(), survivor()
+	deleted.Member("m2").Process.Value.DBDeleted = true
+	triedToJoin.Member("m2").Disk.Value = cluster.DataDir{State: cluster.DirData, DB: cluster.Is(cluster.DB{Revision: 1}), Damage: []cluster.Damage{{Kind: cluster.DamageWALMissing}}}
 	placed := []plan.StepID{"set-aside@m1", "put-in-place@m1"}
 	all := []string{"m1", "m2", "m3"}
 	for name, c := range map[string]struct {
@@ -84,39 +88,45 @@ func TestChangedData(t *testing.T) {
 		done      plan.Progress
 		want      string
 	}{
-		"nothing has changed":          {survivor(), survivor(), progressOf(), ""},
-		"only an election":             {survivor(), grown(survivor(), 0, "m1"), progressOf(), ""},
-		"a host is unreachable":        {survivor(), survivor().Unreached("m3"), progressOf(), ""},
-		"writes in the WAL":            {survivor(), grown(survivor(), 1, "m1"), progressOf(), "m1 has accepted writes"},
-		"writes in the db":             {survivor(), applied, progressOf(), "m1 has accepted writes"},
-		"writes that are purged":       {survivor(), purged, progressOf(), "m1 has accepted writes"},
-		"writes before a saved plan":   {survivor(), grown(survivor(), 1, "m1"), plan.Progress{}, "m1 has accepted writes"},
-		"the old quorum is back":       {survivor(), stories.Serving(), progressOf(), "m1 is serving"},
-		"a lost disk is back":          {survivor(), stopped(), progressOf(), "m2 has data that this case has not seen"},
-		"the survivor is lost":         {survivor(), allLost(), progressOf(), "m1 has lost its data"},
-		"the survivor is unreadable":   {survivor(), unreadable, progressOf(), "cannot be read"},
-		"restored by hand":             {survivor(), ofCluster(survivor(), foreignID, 50, "m1"), progressOf(), "m1 was replaced"},
-		"moved aside":                  {survivor(), allLost(), progressOf("set-aside@m1"), ""},
-		"copied back by hand":          {survivor(), survivor(), progressOf("set-aside@m1"), "m1 was replaced"},
-		"put in place":                 {survivor(), ofCluster(survivor(), builtID, 2e9, "m1"), progressOf(placed...), ""},
-		"put in place, not journaled":  {survivor(), ofCluster(survivor(), builtID, 2e9, "m1"), progressOf(placed[0]), ""},
-		"put in place and lost":        {survivor(), allLost(), progressOf(placed...), "m1 has lost its data"},
-		"put in place and replaced":    {survivor(), ofCluster(survivor(), foreignID, 2e9, "m1"), progressOf(placed...), "m1 was replaced"},
-		"still all lost":               {allLost(), allLost(), progressOf(), ""},
-		"a later backup":               {allLost(), newSnapshot, progressOf(), "is newer than the plan"},
-		"a backup of its own cluster":  {allLost(), newSnapshot, progressOf("start-member@m1"), ""},
-		"rewind, just approved":        {rewound(), grown(rewound(), 9, all...), plan.Progress{}, ""},
-		"rewind, served on":            {rewound(), grown(rewound(), 9, all...), progressOf(), "m1 has accepted writes"},
-		"rewind, wrote until its stop": {rewound(), grown(stopped(), 9, all...), stoppedAt(time.Second), ""},
-		"rewind, wrote after its stop": {rewound(), grown(stopped(), 9, all...), stoppedAt(-time.Second), "m1 has accepted writes"},
-		"started members have written": {stopped(), grown(stories.Serving(), 9, all...), progressOf(), ""},
-		"a disk to start is reverted":  {stopped(), stopped().Reverted("m2"), progressOf(), "m2 has gone back"},
-		"a disk to start is lost":      {stopped(), stopped().Gone("m2"), progressOf(), "m2 has lost its data"},
-		"replace, the quorum wrote":    {damaged(), grown(damaged(), 9, all...), progressOf(), ""},
-		"replace, rejoined by hand":    {damaged(), rejoined, progressOf(), "m3 was replaced"},
-		"replace, lost and rejoined":   {oneLost(), rejoined, progressOf(), "m3 is serving"},
-		"replace, joined by the case":  {oneLost(), rejoined, progressOf("set-aside@m3", "start-member@m3"), ""},
-		"replace, the quorum is lost":  {damaged(), grown(damaged().Dead("m1", "m2"), 9, "m3"), progressOf(), "m3 has accepted writes"},
+		"nothing has changed":            {survivor(), survivor(), progressOf(), ""},
+		"only an election":               {survivor(), grown(survivor(), 0, "m1"), progressOf(), ""},
+		"a host is unreachable":          {survivor(), survivor().Unreached("m3"), progressOf(), ""},
+		"writes in the WAL":              {survivor(), grown(survivor(), 1, "m1"), progressOf(), "m1 has accepted writes"},
+		"writes in the db":               {survivor(), applied, progressOf(), "m1 has accepted writes"},
+		"writes that are purged":         {survivor(), purged, progressOf(), "m1 has accepted writes"},
+		"writes before a saved plan":     {survivor(), grown(survivor(), 1, "m1"), plan.Progress{}, "m1 has accepted writes"},
+		"the old quorum is back":         {survivor(), stories.Serving(), progressOf(), "m1 is serving"},
+		"a lost disk is back":            {survivor(), stopped(), progressOf(), "m2 has data that this case has not seen"},
+		"the survivor is lost":           {survivor(), allLost(), progressOf(), "m1 has lost its data"},
+		"the survivor is unreadable":     {survivor(), unreadable, progressOf(), "cannot be read"},
+		"restored by hand":               {survivor(), ofCluster(survivor(), foreignID, 50, "m1"), progressOf(), "m1 was replaced"},
+		"a failed join left a blank db":  {survivor(), triedToJoin, progressOf(), ""},
+		"runs on deleted files":          {survivor(), deleted, progressOf(), "m2 runs on files that were deleted"},
+		"gone hosts stay away":           {gone, gone, progressOf(), ""},
+		"gone hosts are serving":         {gone, stories.Serving().Dead("m1"), progressOf(), "m2 is serving"},
+		"a gone host is ahead":           {gone, ofCluster(stopped(), foreignID, 500, "m2"), progressOf(), "m2 has data that this case has not seen"},
+		"replace, forced to serve alone": {damaged(), grown(stories.Serving().Dead("m1", "m2"), 9, "m3"), progressOf(), "m3 is serving"},
+		"moved aside":                    {survivor(), allLost(), progressOf("set-aside@m1"), ""},
+		"copied back by hand":            {survivor(), survivor(), progressOf("set-aside@m1"), "m1 was replaced"},
+		"put in place":                   {survivor(), ofCluster(survivor(), builtID, 2e9, "m1"), progressOf(placed...), ""},
+		"put in place, not journaled":    {survivor(), ofCluster(survivor(), builtID, 2e9, "m1"), progressOf(placed[0]), ""},
+		"put in place and lost":          {survivor(), allLost(), progressOf(placed...), "m1 has lost its data"},
+		"put in place and replaced":      {survivor(), ofCluster(survivor(), foreignID, 2e9, "m1"), progressOf(placed...), "m1 was replaced"},
+		"still all lost":                 {allLost(), allLost(), progressOf(), ""},
+		"a later backup":                 {allLost(), newSnapshot, progressOf(), "is newer than the plan"},
+		"a backup of its own cluster":    {allLost(), newSnapshot, progressOf("start-member@m1"), ""},
+		"rewind, just approved":          {rewound(), grown(rewound(), 9, all...), plan.Progress{}, ""},
+		"rewind, served on":              {rewound(), grown(rewound(), 9, all...), progressOf(), "m1 has accepted writes"},
+		"rewind, wrote until its stop":   {rewound(), grown(stopped(), 9, all...), stoppedAt(time.Second), ""},
+		"rewind, wrote after its stop":   {rewound(), grown(stopped(), 9, all...), stoppedAt(-time.Second), "m1 has accepted writes"},
+		"started members have written":   {stopped(), grown(stories.Serving(), 9, all...), progressOf(), ""},
+		"a disk to start is reverted":    {stopped(), stopped().Reverted("m2"), progressOf(), "m2 has gone back"},
+		"a disk to start is lost":        {stopped(), stopped().Gone("m2"), progressOf(), "m2 has lost its data"},
+		"replace, the quorum wrote":      {damaged(), grown(damaged(), 9, all...), progressOf(), ""},
+		"replace, rejoined by hand":      {damaged(), rejoined, progressOf(), "m3 was replaced"},
+		"replace, lost and rejoined":     {oneLost(), rejoined, progressOf(), "m3 is serving"},
+		"replace, joined by the case":    {oneLost(), rejoined, progressOf("set-aside@m3", "start-member@m3"), ""},
+		"replace, the quorum is lost":    {damaged(), grown(damaged().Dead("m1", "m2"), 9, "m3"), progressOf(), "m3 has accepted writes"},
 	} {
 		p := planFor(t, c.seen)
 		if p.Expect.BuiltBy == "" {
@@ -192,5 +202,17 @@ func TestSavedRewindShowsTheCurrentLoss(t *testing.T) {
 	p := planFor(t, rewound())
 	if got := p.CurrentLoss(diagnose.Diagnose(later.Facts)).Revisions; got.OK || !strings.Contains(got.Why, "200 revisions so far") {
 		t.Errorf("got %+v, want 200 revisions so far instead of %q", got, p.Loss.Revisions.Why)
+	}
+}
+
+func TestBetterSourceForUnfinishedCase(t *testing.T) {
+	seen, now := allLost(), allLost().Snapshot(70)
+	now.Facts.Hosts[0].Snapshots[1].Path = "/b/found.db"
+	p, before, after := planFor(t, seen), diagnose.Diagnose(seen.Facts).Candidates, diagnose.Diagnose(now.Facts).Candidates
+	if !p.HasBetterSource(before, after, progressOf()) {
+		t.Error("a snapshot that has turned up does not count")
+	}
+	if p.HasBetterSource(after, after, progressOf()) || p.HasBetterSource(before, after, progressOf("start-member@m1")) {
+		t.Error("a snapshot counts that the operator has passed over, or although the new cluster has started")
 	}
 }

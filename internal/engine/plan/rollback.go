@@ -81,8 +81,11 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 		}
 	}
 	members = b.withoutNewClusters(p, members, effects)
-	returning := slices.Concat(running, b.membersToRestart(p, members, effects)) // a running member's start only enables it
-	b.warnOfLostQuorum(untouched + len(returning))
+	returning := b.membersToRestart(p, members, effects)
+	b.warnOfLostQuorum(untouched + len(running) + len(returning))
+	for _, m := range running { // p may have disabled it without stopping it
+		restored = append(restored, b.addOptional(m.Host, m.Name, b.startAction(m, ""), stops...))
+	}
 	startsTried := slices.Concat(restored, b.beforeAPIServers, b.startSequentially(returning, restored, ""))
 	b.restoreManifests(p, effects)
 	b.startAtOldAddresses(p)

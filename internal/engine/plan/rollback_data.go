@@ -64,7 +64,7 @@ func (b undoer) keepsRunning(p Plan, m cluster.Member, effects map[StepID]Effect
 
 // warnOfLostQuorum says so if too few members run after the rollback of a serving cluster.
 func (b undoer) warnOfLostQuorum(running int) {
-	if all := len(b.plan.Config.Members); quorumServes(b.choices.Current.Facts, 0) && running < quorumOf(all) {
+	if all := len(b.plan.Config.Members); quorumServes(b.choices.Current.Facts) && running < quorumOf(all) {
 		b.warn("warning.undo-no-quorum", "The cluster is serving now, and will be DOWN afterwards: only %d of its %d members will run, as before the recovery.", running, all)
 	}
 }

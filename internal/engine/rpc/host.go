@@ -95,6 +95,13 @@ func (h *Host) Lock(ctx context.Context, owner transport.Owner) error {
 	return nil
 }
 
+// Locked reports whether Lock has succeeded, so that a run can change the host.
+func (h *Host) Locked() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.owner != nil
+}
+
 // Close closes the connection and releases the lock.
 func (h *Host) Close() error {
 	h.mu.Lock()

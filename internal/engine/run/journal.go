@@ -10,7 +10,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
-	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -45,7 +44,7 @@ func (r *Runner) openJournal() (l *mirroredJournal, done, begun map[plan.StepID]
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	l = &mirroredJournal{caseDir: caseDir, journal: j}
+	l = &mirroredJournal{caseDir: caseDir, journal: j, changedHosts: casefile.ChangedHosts(p, entries)}
 	for _, name := range p.Hosts() {
 		isWorker := p.Task == "" && r.hasOnlyMinorSteps(name)
 		if _, away := r.unreachable[name]; away || isWorker || r.boots(name) || p.ToleratesFullDisks() {
@@ -68,10 +67,6 @@ func (r *Runner) openJournal() (l *mirroredJournal, done, begun map[plan.StepID]
 		case casefile.EventDone:
 			done[e.Step], begun[e.Step] = true, true
 		default:
-		}
-		// Found marks a step whose effect was already there, so that it changed nothing.
-		if s, ok := p.Step(e.Step); ok && s.Action.Risk() != action.RiskNone && !e.Found && e.Event != casefile.EventSkipped {
-			l.changedHosts = true
 		}
 	}
 	return l, done, begun, nil

@@ -60,20 +60,26 @@ func isOvertaken(ctx context.Context, fleet *rpc.Fleet, c casefile.Case, now wor
 	if history.SupersededBy(own) != "" || history.RebuiltAfter(own) != "" {
 		return true, nil
 	}
+	if own.Repair && !own.Finished {
+		return true, nil // if the cluster passes verification, it works without the remaining steps
+	}
 	if own.Finished {
-		expected := cmp.Or(workflow.ProgressOf(ctx, fleet, *c.Plan, c.Journal).Built, c.Plan.Expect.ClusterID)
+		expected := cmp.Or(workflow.ProgressOf(ctx, fleet, c).Built, c.Plan.Expect.ClusterID)
 		return expected != 0 && now.Diagnosis.ClusterID.Value != expected, nil
 	}
 	return !workflow.ChangedData(ctx, fleet, c, now).IsZero(), nil
 }
 
-// verifyCurrentCluster requires that the cluster in salvor.yaml, or else the one in fleet, is healthy.
+// verifyCurrentCluster requires that the cluster in salvor.yaml, or else the one in fleet, is healthy, and has not lost its data.
 func verifyCurrentCluster(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) error {
 	if cfg, err := w.Config(); err == nil && sameCluster(cfg, fleet.Config) {
 		if fleet, err = w.Fleet(cfg); err != nil {
 			return err
 		}
 		defer fleet.Close()
+	}
+	if d := w.Diagnose(ctx, fleet).Diagnosis; d.Replaced() || d.Scenario == diagnose.Rewound {
+		return i18n.WithHint(i18n.Errorf("%w, so nothing was deleted", plan.WithSummary(plan.ErrRefused, d)), "`salvor diagnose` shows what the cluster needs now")
 	}
 	v := health.Verify(ctx, fleet)
 	if !v.Passed && !workflow.FailsOnly(v, "nodes", "endpoints", "load-balancer") {

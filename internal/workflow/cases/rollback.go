@@ -40,7 +40,7 @@ type FollowUp struct {
 // PlanRollback makes the plan that undoes a case, for the cluster as it is now.
 func PlanRollback(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) (undo FollowUp, err error) {
 	var now cluster.Facts
-	if p.Task.IsIncident() {
+	if p.Task == "" { // the steps of a task's rollback check the files themselves
 		now = fleet.Observe(ctx, time.Now(), w.ObserveTimeout(), observe.HashNone)
 		if err := checkIsLatest(caseDir, p, now.Cases()); err != nil {
 			return undo, err
@@ -51,17 +51,14 @@ func PlanRollback(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, c
 	return undo, err
 }
 
-// checkIsLatest refuses to roll back a case that a later one has taken over from, or has replaced the data of.
+// checkIsLatest refuses a recovery that a later case has taken over from, or has replaced the data of.
 func checkIsLatest(caseDir casefile.Directory, p plan.Plan, history cluster.CaseHistory) error {
 	journal, err := casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
 	if err != nil {
 		return err
 	}
 	own := casefile.Case{Name: p.Case, Plan: &p, Journal: journal}.Record()
-	if by := history.SupersededBy(own); by != "" {
-		return workflow.Superseded(p.Case, by)
-	}
-	if by := history.RebuiltAfter(own); by != "" && !own.Repair {
+	if by := cmp.Or(history.SupersededBy(own), history.RebuiltAfter(own)); by != "" {
 		return workflow.Superseded(p.Case, by)
 	}
 	return nil
@@ -102,7 +99,7 @@ func planRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Direct
 			f.Hosts[i].Reached = cluster.Unknown[cluster.HostInfo]("%v", why)
 		}
 	}
-	current := plan.Current{Facts: now, Progress: workflow.ProgressOf(ctx, fleet, p, entries)}
+	current := plan.Current{Facts: now, Progress: workflow.ProgressOf(ctx, fleet, casefile.Case{Plan: &p, Journal: entries})}
 	undo, err := plan.Rollback(p, f, effects, plan.Choices{Case: followUpName(caseDir, rollbackKind), Current: current})
 	if errors.Is(err, plan.ErrIrreversible) && i18n.Hint(err).IsZero() {
 		err = i18n.WithHint(err, "the cluster is running: `salvor case resume %s` finishes the case and re-enables what it has disabled; `salvor diagnose` shows what the cluster needs now", cmdline.QuoteShell(caseDir.Dir))

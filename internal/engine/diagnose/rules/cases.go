@@ -36,7 +36,7 @@ func caseRules() []rule {
 			code: CaseAbandoned, severity: Info, needs: []Need{NeedHost}, transient: true,
 			find: findAbandonedCase, params: []string{"why"},
 			title:   "A case was overtaken by events",
-			finding: "Case {subject} is unfinished, and cannot be resumed: {why}.",
+			finding: "Case {subject} is unfinished, and no longer fits the cluster: {why}.",
 			repair:  "If the cluster needs a recovery, `salvor recover` makes a new plan, which supersedes the case. Otherwise `salvor case cleanup` deletes what the case has left.",
 			wrong:   "Moving its data dirs into place by hand: they lack whatever was written since.",
 		},
