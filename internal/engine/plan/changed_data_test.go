@@ -77,7 +77,7 @@ func TestChangedData(t *testing.T) {
 	newSnapshot.Facts.Hosts[0].Snapshots[0].Modified = newSnapshot.Facts.At.Add(time.Hour)
 	rejoined := stories.Serving()
 	rejoined.Member("m3").Live.Value.MemberID++
-	gone := stories.Serving().NoQuorum("m1").GivenUp("m2", "m3")
+	gone := stories.Serving().NoQuorum("m1").Unreached("m2", "m3").GivenUp("m2", "m3")
 	deleted, triedToJoin := survivor(), survivor()
 	deleted.Member("m2").Process.Value.DBDeleted = true
 	triedToJoin.Member("m2").Disk.Value = cluster.DataDir{State: cluster.DirData, DB: cluster.Is(cluster.DB{Revision: 1}), Damage: []cluster.Damage{{Kind: cluster.DamageWALMissing}}}
