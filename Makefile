@@ -1,9 +1,10 @@
 # "make help" lists the targets. They need only Go and make, unless they say otherwise.
 
-# The binary is uploaded to hosts, so it must be static. The tests use the same flags, because
-# Go compiles the packages again for each set of flags.
-export CGO_ENABLED := 0
-export GOFLAGS     := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
+# make test uses Go's defaults, so that it shares the build cache with "go run ./cmd/salvor".
+# These targets ship or measure a static binary, or run one in a chroot or in the lab.
+STATIC := build release test-integration test-versions test-arm64 mutants capture bench
+$(STATIC) bench-% lab-%: export CGO_ENABLED := 0
+$(STATIC) bench-% lab-%: export GOFLAGS := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
 
 GO       ?= go
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
