@@ -24,10 +24,11 @@ func TestIntegrationRestoringAgainRaisesTheRevision(t *testing.T) {
 	s.must(exit.OK, "plan")
 	earlyPlan := s.newestCase().Dir
 	first := restore()
-	s.must(exit.Stale, "apply", earlyPlan, "--accept-loss", "unknown").wantStderr(t, "set the revision back")
+	s.must(exit.Stale, "apply", earlyPlan, "--accept-loss", "unknown").wantStderr(t, "has superseded it")
 	for _, h := range s.cluster.Config().Hosts {
 		check(t, os.RemoveAll(h.StatePath()))
 	}
+	s.must(exit.Stale, "apply", earlyPlan, "--accept-loss", "unknown").wantStderr(t, "set the revision back")
 	second := restore()
 	check(t, os.RemoveAll(s.path("cases")))
 	if third := restore(); !cluster.OneBumpBehind(second, first) || !cluster.OneBumpBehind(third, second) {

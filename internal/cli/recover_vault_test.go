@@ -76,9 +76,9 @@ func TestIntegrationRecoverFromTheVault(t *testing.T) {
 	secrets := filepath.Dir(brought)
 	// Another operator does not have the case, but the host's mirror does.
 	check(t, os.Rename(k.path("cases"), k.path("mine")))
-	k.must(exit.Error, "cleanup", filepath.Base(secrets), "--yes").wantStderr(t, "was started from another host", "salvor case resume")
+	k.must(exit.Stopped, "cleanup", filepath.Base(secrets), "--yes").wantStderr(t, "using the mirror on", "--accept-loss unknown")
 	if !exists(brought) {
-		t.Error("cleanup removed a backup that a started case needs")
+		t.Error("cleanup removed a backup without approval")
 	}
 	check(t, os.RemoveAll(k.path("cases")))
 	check(t, os.Rename(k.path("mine"), k.path("cases")))

@@ -172,7 +172,7 @@ func TestIntegrationInterrupt(t *testing.T) {
 	s.checkLocksReleased()
 	// Remove the case directory too. The hosts' mirrors must be enough to find the case.
 	check(t, os.Rename(s.newestCase().Dir, s.path("gone")))
-	s.must(exit.Error, "resume", "20200101-000000-demo-none").wantStderr(t, "no interrupted case found")
+	s.must(exit.Error, "resume", "20200101-000000-demo-none").wantStderr(t, "does not exist", "salvor case list")
 	if e := s.must(exit.OK, "cases"); !strings.Contains(e.out, "interrupted") || !strings.Contains(e.out, "mirror on ") {
 		t.Errorf("cases says:\n%s", e.out)
 	}
