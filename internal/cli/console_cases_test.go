@@ -125,10 +125,8 @@ func TestIntegrationConsoleRecovery(t *testing.T) {
 
 	s.checkLocksReleased()
 	c.visit("cases/" + canceled)
-	c.Click("#apply button")
-	if text := c.Text("#refused"); !strings.Contains(text, "the plan is stale") || !strings.Contains(text, "to make a new plan") {
-		t.Errorf("got the refusal %q, want a stale plan with its hint", text)
-	}
+	c.WaitForText("has superseded this one")
+	c.WaitFor("main:has(#other-cases):not(:has(#apply))")
 	c.visit("cases")
 	c.WaitFor("#cases .badge.ok")
 	c.Capture("cases-list")
@@ -168,6 +166,43 @@ func TestIntegrationConsoleKilled(t *testing.T) {
 	check(t, os.Remove(pause.Waiting))
 	wait.For(t, "the run to end", func() bool { return !inuse.Marked(s.newestCase().Dir) })
 	s.checkRecovered(was)
+}
+
+// TestIntegrationConsoleTellsTheWholeIncident abandons a plan, kills a restore that loses data once its
+// data is in place, and recovers again.
+func TestIntegrationConsoleTellsTheWholeIncident(t *testing.T) {
+	s := newFixture(t, "all-lost")
+	s.must(exit.OK, "plan")
+	saved := s.load()
+	process, finish := s.startPaused(faults{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting")}, s.recoverArgs()...)
+	killed := s.load()
+	check(t, process.Kill())
+	finish()
+	s.checkLocksReleased()
+	s.must(exit.OK, "recover", "--accept-loss", "unknown")
+
+	c, lost := s.console(faults{}, "--allow-actions"), fmt.Sprintf("at least %d revision", killed.Plan.Loss.Revisions.Value)
+	for _, name := range []string{saved.Name, killed.Name, s.load().Name} {
+		c.visit("cases/" + name)
+		v := views{"banner": c.Text("#lost"), "page": c.Text("#main"), "report": c.downloadReport()}
+		v.agree(t, "loss", lost, "banner", "report")
+		v.agree(t, "cause", "Root cause: Data dir is gone", "report")
+		v.agree(t, "first case", saved.Name, "page", "report")
+		for _, offer := range []string{"salvor case resume", "salvor case apply", "Review the plan"} {
+			v.deny(t, "next step", offer)
+		}
+		c.Capture("cases-incident-" + name[len(name)-4:])
+	}
+	c.visit("cases")
+	c.wantIn("#case-"+killed.Name, lost)
+	c.wantIn("#case-"+saved.Name, "Superseded")
+	c.Capture("cases-incident")
+}
+
+// downloadReport returns the text of the report that the current page offers.
+func (c *webConsole) downloadReport() string {
+	return fmt.Sprint(c.Eval(`fetch(document.querySelector("#download-report").href).then((r) => r.text())
+		.then((html) => html.replace(/<style[^]*?<\/style>/g, "").replace(/<[^>]*>/g, ""))`))
 }
 
 // TestIntegrationConsoleFollowsTerminal watches a run from its own machine, and from one that has

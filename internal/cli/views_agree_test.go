@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/web/page"
 )
@@ -69,9 +70,9 @@ func TestIntegrationEveryViewAgrees(t *testing.T) {
 			v.checkLoss(t, s.after.Newer)
 			v.checkEvents(t, s.load(), d)
 			v.checkPhases(t, s.load())
-			if d.Scenario != diagnose.CertsExpired { // a renewal has no source, and its report is that of a task
+			s.checkOutage(v)
+			if d.Scenario != diagnose.CertsExpired { // a renewal has no source
 				s.checkSource(v, d)
-				s.checkOutage(v)
 			}
 		})
 	}
@@ -142,8 +143,7 @@ func (s *fixture) recoverInViews(c *webConsole, v views, d diagnose.Diagnosis, a
 	c.Eval(`document.querySelectorAll("#loss-details").forEach((e) => { e.open = true })`)
 	v["case page"] = c.Text("#main")
 	v["banner's color"] = fmt.Sprint(c.Eval(`document.querySelector("#verdict").className`))
-	v["console's report"] = fmt.Sprint(c.Eval(`fetch(document.querySelector("#download-report").href).then((r) => r.text())
-		.then((html) => html.replace(/<style[^]*?<\/style>/g, "").replace(/<[^>]*>/g, ""))`))
+	v["console's report"] = c.downloadReport()
 	markdown, err := os.ReadFile(s.newestCase().Path("report.md"))
 	check(s.t, err)
 	v["report"] = string(markdown)
@@ -166,8 +166,8 @@ func (v views) checkLoss(t testing.TB, lost int) {
 // checkEvents checks the cause and the outcome, and that no view has an event that did not happen.
 func (v views) checkEvents(t testing.TB, c casefile.Case, d diagnose.Diagnosis) {
 	v.agree(t, "cause", d.Summary.String(), "plan")
+	v.agree(t, "cause", d.Summary.String(), "report")
 	if c.Plan.Task == "" {
-		v.agree(t, "cause", d.Summary.String(), "report")
 		v.agree(t, "outcome", "Recovered and verified.", "result", "case page", "report", "console's report")
 	}
 	v.deny(t, "a count of unread facts", "facts could not be read")
@@ -234,23 +234,20 @@ func (s *fixture) checkOutage(v views) {
 	next := slices.IndexFunc(acks, func(a ack) bool { return a.At.After(c.Diagnosis.At) })
 	paused, resumed := acks[next-1].At, acks[next].At
 	repair := slices.IndexFunc(c.Journal, func(e casefile.Entry) bool {
-		return e.Step.Kind() == action.KindStartMember || e.Step.Kind() == action.KindDisarmAlarm
+		return endsOutage(e.Step)
 	})
-	outage := regexp.MustCompile(`The outage lasted at least (.+?), from ([\d-]+ [\d:]+) UTC to ([\d-]+ [\d:]+)`).FindStringSubmatch(v["report"])
+	outage := regexp.MustCompile(`The outage lasted about (.+?), from ([\d-]+ [\d:]+) UTC to ([\d-]+ [\d:]+)`).FindStringSubmatch(v["report"])
 	if wasDown := resumed.After(c.Journal[repair].At); (outage != nil) != wasDown {
 		s.t.Fatalf("the report has the outage %q, but writes paused from %s to %s", outage, paused, resumed)
 	} else if !wasDown {
 		return
 	}
 	v.agree(s.t, "outage", outage[0], "console's report")
-	v.agree(s.t, "outage", "≥ "+outage[1], "report", "console's report")
+	v.agree(s.t, "outage", "≈ "+outage[1], "report", "console's report")
 	length, err := time.ParseDuration(strings.NewReplacer(" ", "", "min", "m").Replace(outage[1]))
 	check(s.t, err)
-	if pause := resumed.Sub(paused); length.Truncate(time.Second) > pause.Round(time.Second) {
-		s.t.Errorf("the outage is said to have lasted at least %s, but writes paused for %s", length, pause)
-	}
-	if want := c.Diagnosis.At.UTC().Format(time.DateTime); outage[2] != want {
-		s.t.Errorf("the outage begins at %s, but was first seen at %s", outage[2], want)
+	if want := paused.UTC().Format(time.DateTime); outage[2] != want {
+		s.t.Errorf("the outage begins at %s, but the last write was at %s", outage[2], want)
 	}
 	decisive := decisiveRepair(c)
 	if began := decisive.Started.UTC().Format(time.DateTime); outage[3] < began {
@@ -260,18 +257,31 @@ func (s *fixture) checkOutage(v views) {
 		s.t.Errorf("writes resumed at %s, before step %s began at %s", resumed, decisive.Step, decisive.Started)
 	}
 	const rounding = time.Second / 2
-	if seen := decisive.Started.Sub(c.Diagnosis.At); length+rounding < seen {
-		s.t.Errorf("the outage is said to have lasted at least %s, but the ledger has no write for %s after the diagnosis", length, seen)
+	if seen := decisive.Started.Sub(paused); length+rounding < seen {
+		s.t.Errorf("the outage is said to have lasted %s, but the ledger has no write for %s", length, seen)
 	}
+	back := resumed // a client can write before the step that lets it has returned
+	for _, e := range c.Journal {
+		if endsOutage(e.Step) && e.At.After(back) {
+			back = e.At
+		}
+	}
+	if limit := back.Sub(paused); c.Plan.Task == "" && length > limit+rounding {
+		s.t.Errorf("the outage is said to have lasted %s, but writes paused for %s, and the repair took until %s", length, resumed.Sub(paused), back)
+	}
+}
+
+func endsOutage(step plan.StepID) bool {
+	return slices.Contains([]action.Kind{action.KindStartMember, action.KindDisarmAlarm, action.KindRenewCertificates}, step.Kind())
 }
 
 // decisiveRepair returns the step before which the three members of a demo cannot accept a write.
 func decisiveRepair(c casefile.Case) report.Attempt {
 	repairs := slices.DeleteFunc(report.Report(c, report.Options{}).Runs[0].Attempts, func(a report.Attempt) bool {
-		return a.Result != report.ResultDone || a.Step.Kind() != action.KindStartMember && a.Step.Kind() != action.KindDisarmAlarm
+		return a.Result != report.ResultDone || !endsOutage(a.Step)
 	})
 	slices.SortFunc(repairs, func(a, b report.Attempt) int { return a.Started.Compare(b.Started) })
-	if c.Plan.ServesFirst() {
+	if c.Plan.ServesFirst() || c.Plan.Task != "" {
 		return repairs[0]
 	}
 	return repairs[max(0, len(repairs)-2)] // a quorum does not need the last member

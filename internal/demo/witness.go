@@ -27,7 +27,7 @@ func (w *Writer) keepWitness(ctx context.Context) error {
 func (w *Writer) writeWitness() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	b, err := json.Marshal(map[string]any{"revision": w.stats.MaxRevision, "at": w.stats.LastAck.UTC()})
+	b, err := json.Marshal(map[string]any{"revision": w.stats.MaxRevision, "at": w.lastWrite.UTC()})
 	if err != nil {
 		return i18n.Errorf("write witness: %w", err)
 	}

@@ -44,6 +44,8 @@ type Writer struct {
 	active int // workers with a write in progress
 	stats  Stats
 	failed error
+	// lastWrite is when stats.MaxRevision was seen. Unlike stats.LastAck, a pause does not move it.
+	lastWrite time.Time
 }
 
 // Stats summarizes what a Writer has done since it started.
@@ -85,6 +87,7 @@ func (c *Cluster) StartWriter(ctx context.Context) (*Writer, error) {
 	w := &Writer{client: client, codec: codec, ledger: ledger, witnessPath: c.WitnessPath(), stop: stop}
 	w.wake = sync.NewCond(&w.mu)
 	w.stats = Stats{MaxRevision: revision, LastAck: time.Now()}
+	w.lastWrite = w.stats.LastAck
 	for n := range writeWorkers {
 		w.group.Go(func() { w.recordFailure(newWorker(w, n).run(ctx)) })
 	}
@@ -214,7 +217,7 @@ func (w *Writer) countAck(revision int64) {
 	defer w.mu.Unlock()
 	now := time.Now()
 	w.stats.LongestPause = max(w.stats.LongestPause, now.Sub(w.stats.LastAck))
-	w.stats.LastAck = now
+	w.stats.LastAck, w.lastWrite = now, now
 	w.stats.Acked++
 	w.stats.MaxRevision = max(w.stats.MaxRevision, revision)
 }

@@ -1,13 +1,10 @@
 package workflow
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -18,7 +15,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -138,9 +134,7 @@ func (w *Workflow) Finish(ctx context.Context, fleet *rpc.Fleet, r Result, appro
 		return r, err
 	}
 	if r.Plan.Undoes != "" { // a rollback or a cleanup is not verified
-		if err := w.updateOriginalReports(r.CaseDir, r.Plan); err != nil {
-			w.Progress.Print("the report of case %s was not updated: %s", r.Plan.Undoes, err)
-		}
+		w.updateReports(r.CaseDir, r.Plan.Undoes)
 		return r, nil
 	}
 	v, err := w.VerifyCase(ctx, fleet, r.CaseDir, r.Plan, SettleTimeout)
@@ -199,34 +193,6 @@ func (w *Workflow) SaveObservation(name string, s Observation) (casefile.Directo
 		return caseDir, err
 	}
 	return caseDir, errors.Join(caseDir.Write(casefile.FactsFile, s.Facts), caseDir.Write(casefile.DiagnosisFile, s.Diagnosis))
-}
-
-// updateOriginalReports rewrites the reports of the case that a rollback or a cleanup has made outdated.
-func (w *Workflow) updateOriginalReports(followUp casefile.Directory, p plan.Plan) error {
-	original := casefile.Directory{Dir: filepath.Join(filepath.Dir(followUp.Dir), p.Undoes)}
-	if _, err := os.Stat(original.Path("report.md")); errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return w.WriteReports(original)
-}
-
-// WriteReports writes a case's report as Markdown, HTML and JSON.
-func (w *Workflow) WriteReports(caseDir casefile.Directory) error {
-	c, err := caseDir.Load()
-	if err != nil {
-		return err
-	}
-	doc := report.Report(c, w.Progress.Style, report.FollowUps(caseDir.Dir)...)
-	for name, render := range map[string]func(io.Writer) error{"report.md": doc.Markdown, "report.html": doc.HTML} {
-		var b bytes.Buffer
-		if err := render(&b); err != nil {
-			return err
-		}
-		if err := caseDir.WriteBytes(name, b.Bytes()); err != nil {
-			return err
-		}
-	}
-	return caseDir.Write("report.json", doc)
 }
 
 // RunUnattended runs a case that salvor.yaml has approved in advance. The returned directory is the

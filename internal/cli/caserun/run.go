@@ -107,11 +107,10 @@ func showExpiredWaits(ui *console.UI, r workflow.Result) error {
 
 // ShowVerdict prints the verdict and the path of the report, or with -o json the whole report.
 func ShowVerdict(ui *console.UI, directory casefile.Directory, v casefile.Verdict) error {
-	c, err := directory.Load()
+	doc, err := report.Load(directory, ui.Style())
 	if err != nil {
 		return err
 	}
-	doc := report.Report(c, ui.Style(), report.FollowUps(directory.Dir)...)
 	if ui.IsJSON() {
 		return ui.JSON("Report", doc)
 	}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
@@ -27,9 +28,18 @@ func (o Options) withCarriedLoss(p plan.Plan, mark Mark, own string) (Mark, stri
 
 // supersedes names the unfinished case that a plan takes over from.
 func (s *screen) supersedes(p plan.Plan) {
-	if a, dropped := p.DroppedRewind(); dropped {
-		s.item(MarkWarn, s.o.sayf("This plan does NOT go back to %s, as the unfinished case %s was to. For that, run `%s`.", a.Source, a.Case, selection.RestoreCommand(a.Rewind)))
+	if warning := DroppedRewind(p); !warning.IsZero() {
+		s.item(MarkWarn, s.o.text(warning))
 	} else if len(p.Earlier) > 0 {
 		s.item(MarkNone, s.o.sayf("It supersedes the unfinished case %s.", p.Earlier[len(p.Earlier)-1].Case))
 	}
+}
+
+// DroppedRewind returns the warning that a plan does not complete an unfinished restore, or the zero Text.
+func DroppedRewind(p plan.Plan) i18n.Text {
+	a, dropped := p.DroppedRewind()
+	if !dropped {
+		return i18n.Text{}
+	}
+	return i18n.Textf("This plan does NOT go back to %s, as the unfinished case %s was to. For that, run `%s`.", a.Source, a.Case, selection.RestoreCommand(a.Rewind))
 }

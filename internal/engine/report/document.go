@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -27,15 +28,20 @@ type Document struct {
 	Conclusion string `json:"-"`
 	// RolledBackBy names the case that later rolled back this one. Outcome stays what it was before.
 	RolledBackBy string `json:"rolledBackBy,omitempty"`
+	// SupersededBy names the case that has run after this one, and has taken its place. Outcome stays what it was before.
+	SupersededBy string `json:"supersededBy,omitempty"`
+	// Incident is absent for a routine operation.
+	Incident *Incident `json:"incident,omitempty"`
 	// Level and Scenario are empty while there is no diagnosis.
 	Level    diagnose.Level    `json:"level"`
 	Scenario diagnose.Scenario `json:"scenario,omitempty"`
-	// RootCause is the diagnosis in one sentence.
+	// RootCause is the incident's first diagnosis in one sentence.
 	RootCause string `json:"rootCause,omitempty"`
 	// Plan is the plan's ID, and Source is the candidate that the data came from.
 	Plan   string `json:"plan,omitempty"`
 	Source string `json:"source,omitempty"`
-	// Loss is the data loss that the plan announced. It is absent if there is no plan.
+	// Loss is the data loss that the plan announced, together with that of the incident's other attempts. It is
+	// absent if there is neither.
 	Loss *selection.Loss `json:"loss,omitempty"`
 	// Accepted lists the operator's approvals.
 	Accepted []Acceptance `json:"accepted,omitempty"`
@@ -49,6 +55,23 @@ type Document struct {
 	Checks   []casefile.Check `json:"checks,omitempty"`
 	Times    Times            `json:"times"`
 	Sections []Section        `json:"sections"`
+	// Affected names the other cases whose reports depend on this one.
+	Affected []string `json:"-"`
+
+	mark    Mark
+	verbose bool
+}
+
+// Incident is a failure, with all the cases that have dealt with it.
+type Incident struct {
+	// Cases names them, oldest first.
+	Cases []string `json:"cases"`
+	// OutageStart is the first evidence of the outage. It is absent if no plan has run during one.
+	OutageStart time.Time `json:"outageStart,omitzero"`
+	// OutageEnd is when writes worked again. It is absent if no run has seen that.
+	OutageEnd time.Time `json:"outageEnd,omitzero"`
+	// Outage is its length in seconds, as far as it was seen.
+	Outage *float64 `json:"outageSeconds,omitempty"`
 }
 
 // Acceptance is one approval by an operator.
@@ -80,6 +103,8 @@ type Block struct {
 	Items  []string `json:"items,omitempty"`
 	Table  *Table   `json:"table,omitempty"`
 	Layout layout   `json:"-"`
+	// long is true for a detail that Markdown has only if it is verbose.
+	long bool
 }
 
 // layout selects a special presentation of a block. page.tmpl and page.css use the values.
@@ -94,34 +119,36 @@ const (
 	layoutMilestones layout = "milestones" // rows of label, time, event and interval
 )
 
-// Report builds the report on a case. For an incomplete case, the report says what is missing. Only
-// Options.Lang is used. The Markdown and HTML methods format the document, and its JSON encoding is
-// the JSON report. With the case's FollowUps, it also says whether the case was rolled back.
-func Report(c casefile.Case, o Options, followUps ...casefile.Case) Document {
-	if c.Diagnosis != nil && c.Plan != nil {
-		c.Diagnosis = new(c.Diagnosis.WithPlan())
+// Report builds the report on a case. For an incomplete case, the report says what is missing. The Markdown
+// and HTML methods format the document, and its JSON encoding is the JSON report. With the Related cases,
+// its main sections tell the whole incident, and only its details are limited to the case.
+func Report(c casefile.Case, o Options, related ...casefile.Case) Document {
+	own := newBuilder(c, o, related)
+	var others incident
+	for _, r := range related {
+		if t := newBuilder(r, o, related); t.sameCluster(own) {
+			others = append(others, t)
+		}
 	}
-	t := builder{c: c, o: o, outcome: OutcomeOf(c), runs: groupRuns(c.Journal)}
-	d := Document{Lang: cmp.Or(o.Lang, i18n.English), Case: c.Name, Outcome: t.outcome, Runs: t.runs, Accepted: acceptances(c.Journal), Times: timesOf(c)}
-	if c.Facts != nil {
-		d.Cluster = c.Facts.Config.Cluster
+	in := incidentOf(own, others)
+	own, _ = in.find(c.Name)
+	t, superseded := in.successor(own)
+	if !superseded {
+		t = own
 	}
-	if c.Diagnosis != nil {
-		d.Level, d.Scenario, d.RootCause = c.Diagnosis.Level, c.Diagnosis.Scenario, o.text(c.Diagnosis.Summary)
+	all := append(others, own)
+	own.incident, own.all, t.incident, t.all = in, all, in, all
+	d := own.document()
+	d.Title, d.Headline, d.Conclusion, d.mark = t.title(), t.headline(t.withLossBelow), t.headline(t.withLoss), t.mark()
+	if superseded {
+		note := o.sayf("Superseded by case %s, whose result follows.", t.c.Name)
+		d.SupersededBy, d.Headline, d.Conclusion = t.c.Name, o.joinSentences(note, d.Headline), o.joinSentences(note, d.Conclusion)
 	}
-	if c.Plan != nil {
-		d.addPlan(*c.Plan, c.Journal)
-		t.line = TimelineOf(*c.Plan, c.Journal, time.Time{})
+	if t.c.Plan != nil || len(t.earlierLosses()) > 0 {
+		d.Loss = new(t.totalLoss())
 	}
-	if c.Verdict != nil {
-		d.Passed, d.Checks = &c.Verdict.Passed, c.Verdict.Checks
-	}
-	d.RolledBackBy, t.rolledBackAt = finishedFollowUp(c, followUps, false)
-	t.cleanedUpBy, _ = finishedFollowUp(c, followUps, true)
-	t.doc = &d
-	d.Title, d.Headline, d.Conclusion = t.title(), t.headline(t.withLossBelow), t.headline(t.withLoss)
 	main := []Section{t.summarySection(), t.impactSection(), t.timelineSection(), t.causeSection(), t.lossSection(), t.phasesSection(), t.nextSection()}
-	for i, s := range append(main, t.findingsSection(), t.decisionSection(), t.editsSection(), t.runsSection(), t.verificationSection(), t.timesSection()) {
+	for i, s := range append(main, own.findingsSection(), own.decisionSection(), own.editsSection(), own.runsSection(), own.verificationSection(), t.timesSection()) {
 		if len(s.Blocks) > 0 {
 			s.Detail = i >= len(main)
 			d.Sections = append(d.Sections, s)
@@ -130,22 +157,79 @@ func Report(c casefile.Case, o Options, followUps ...casefile.Case) Document {
 	return d
 }
 
-// mark returns the headline's mark. A recovery that lost data gets a warning rather than a success.
-func (d Document) mark() Mark {
-	if d.RolledBackBy != "" {
-		return MarkWarn
+// document returns the fields that describe the case itself.
+func (t builder) document() Document {
+	c := t.c
+	d := Document{Lang: cmp.Or(t.o.Lang, i18n.English), Case: c.Name, Cluster: t.config().Cluster, Outcome: t.outcome, Runs: t.runs,
+		Accepted: acceptances(c.Journal), Times: t.times(), SupersededBy: t.overtakenBy(), Affected: t.affected(), verbose: t.o.Verbose}
+	if c.Diagnosis != nil {
+		d.Level, d.Scenario = c.Diagnosis.Level, c.Diagnosis.Scenario
 	}
-	m := d.Outcome.mark()
-	if m == MarkGood && d.Outcome.completed() && d.Loss != nil && !d.Loss.NoneKnown() {
+	if first := t.incident.first(); first.diagnosis != nil {
+		d.RootCause = t.o.text(first.diagnosis.Summary)
+	}
+	if p := c.Plan; p != nil {
+		d.Scenario, d.Plan, d.Source = cmp.Or(d.Scenario, p.Scenario), p.ID, p.Source.ID
+		d.StepsDone, d.Steps = t.steps()
+	}
+	if c.Verdict != nil {
+		d.Passed, d.Checks = &c.Verdict.Passed, c.Verdict.Checks
+	}
+	if t.rollback != nil {
+		d.RolledBackBy = t.rollback.Name
+	}
+	if t.isIncident() && t.incident.first().outcome != OutcomeHealthy {
+		d.Incident = t.incident.summary()
+	}
+	return d
+}
+
+func (in incident) summary() *Incident {
+	out := &Incident{}
+	for _, t := range in {
+		out.Cases = append(out.Cases, t.c.Name)
+	}
+	if d, found := in.downtime(); found {
+		out.OutageStart, out.Outage = d.start(), seconds(d.duration())
+		if d.ended {
+			out.OutageEnd = d.end()
+		}
+	}
+	return out
+}
+
+// overtakenBy names the case that has changed the cluster since this unfinished one, in any incident.
+func (t builder) overtakenBy() string {
+	if t.outcome != OutcomePlanned && !t.outcome.partial() || !t.isIncident() {
+		return ""
+	}
+	recoveries := slices.DeleteFunc(slices.Clone(t.all), func(o builder) bool { return !o.isIncident() || o.wasRolledBack() })
+	if later, found := recoveries.successor(t); found {
+		return later.c.Name
+	}
+	return ""
+}
+
+// affected names the other cases of the incident or, for a lift, the cases that may have begun the quarantine.
+func (t builder) affected() (names []string) {
+	isLift := t.c.Plan != nil && t.c.Plan.Task == plan.TaskLift
+	for _, o := range t.all {
+		lifted := isLift && o.c.Plan != nil && o.c.Plan.Quarantines()
+		if o.c.Name != t.c.Name && (t.incident.has(o.c.Name) || lifted) {
+			names = append(names, o.c.Name)
+		}
+	}
+	return names
+}
+
+// mark returns the headline's mark. A recovery that lost data gets a warning rather than a success.
+func (t builder) mark() Mark {
+	m := t.outcome.mark()
+	lostData := t.hasLostData() || len(t.lostInOtherIncidents()) > 0 || t.outcome.completed() && !t.c.Plan.Loss.NoneKnown()
+	if t.wasRolledBack() || t.overtakenBy() != "" || m == MarkGood && lostData {
 		return MarkWarn
 	}
 	return m
-}
-
-func (d *Document) addPlan(p plan.Plan, journal []casefile.Entry) {
-	d.Cluster, d.Scenario = cmp.Or(d.Cluster, p.Config.Cluster), cmp.Or(d.Scenario, p.Scenario)
-	d.Plan, d.Source, d.Loss = p.ID, p.Source.ID, &p.Loss
-	d.Steps, d.StepsDone = len(p.Steps), len(doneSteps(p, journal))
 }
 
 func acceptances(journal []casefile.Entry) []Acceptance {

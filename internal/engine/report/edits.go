@@ -60,6 +60,6 @@ func (t builder) editsSection() Section {
 	for _, e := range t.c.Plan.Edits() {
 		tab.Rows = append(tab.Rows, Row{Cells: []string{diffOf(e), t.o.text(e.Why)}})
 	}
-	s.addTable(tab)
+	s.addLongTable(tab)
 	return s
 }

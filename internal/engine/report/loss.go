@@ -51,7 +51,7 @@ func (o Options) lossText(l selection.Loss) string {
 		parts = append(parts, o.sayf("With the WAL entries whose effect is unknown, the count is %d.", l.PossibleRevisions))
 	}
 	if !l.NoneKnown() && !l.Since.IsZero() {
-		since := o.sayf("You lose everything written since %s.", timestamp(l.Since))
+		since := o.sayf("You lose everything written since about %s.", timestamp(l.Since))
 		if l.SinceIsFileTime {
 			since = o.sayf("You lose everything written since %s, the file's modification time. If the file is a copy, its data is older.",
 				timestamp(l.Since))

@@ -2,12 +2,9 @@ package report
 
 import (
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/action"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 // milestone is one event on the timeline of a case.
@@ -24,11 +21,39 @@ func inOrder(all []milestone) []milestone {
 	return all
 }
 
-// milestones returns the events from the first evidence to the verdict.
+// maxMilestones is the number of letters that label them.
+const maxMilestones = 26
+
+// milestones returns the events of the incident, from the first evidence to the last verdict.
 func (t builder) milestones() []milestone {
-	o, all := t.o, t.earlyEvidence()
-	if d := t.c.Diagnosis; t.isIncident() {
-		all = append(all, milestone{d.At, levelMark(*d), o.sayf("Diagnosis: %s", o.incidentName(*d))})
+	all := t.incident.first().earlyEvidence()
+	for i, c := range t.incident {
+		all = append(all, c.caseMilestones(i > 0)...)
+	}
+	if lift, whole := t.lastLift(); whole {
+		all = append(all, milestone{lift.lastActivity(), MarkGood, t.o.sayf("The quarantine was lifted")})
+	}
+	if all = inOrder(all); len(all) > maxMilestones {
+		all = slices.Delete(all, maxMilestones/2, len(all)-maxMilestones/2)
+	}
+	return all
+}
+
+// minFetch is the shortest time between the start of a case and its diagnosis that is shown.
+const minFetch = 2 * time.Second
+
+// caseMilestones returns the events of one case.
+func (t builder) caseMilestones(isLater bool) (all []milestone) {
+	o := t.o
+	if d := t.diagnosis; t.isIncident() && t.c.Diagnosis != nil {
+		text := o.sayf("Diagnosis: %s", o.incidentName(*d))
+		if isLater {
+			text = o.sayf("New diagnosis: %s", o.incidentName(*d))
+		}
+		all = append(all, milestone{t.began(), levelMark(*d), text})
+		if p := t.c.Plan; p != nil && isFetched(p.Source, p.Config) && d.At.Sub(t.began()) >= minFetch {
+			all = append(all, milestone{d.At, MarkNone, o.sayf("The backup was fetched")})
+		}
 	}
 	if t.outcome.begun() {
 		all = append(all, t.runMilestones()...)
@@ -38,7 +63,7 @@ func (t builder) milestones() []milestone {
 	} else if v != nil {
 		all = append(all, milestone{v.At, MarkBad, o.sayf("Verification did not pass")})
 	}
-	return inOrder(append(all, milestone{t.rolledBackAt, MarkWarn, o.sayf("The rollback ended")}))
+	return append(all, milestone{t.rolledBackAt(), MarkWarn, o.sayf("The rollback ended")})
 }
 
 // runMilestones returns the events of the first and the last run.
@@ -58,7 +83,7 @@ func (t builder) runMilestones() []milestone {
 // serviceCheck returns the kind of step that shows that service is restored, and what it shows.
 func (t builder) serviceCheck() (action.Kind, string) {
 	switch p := t.c.Plan; {
-	case t.etcdWorked() && !p.HasStep(action.KindStopMember), p.HasStep(action.KindAwaitAPI) && (p.HasStep(action.KindStartMember) || p.Task.EditsSetup()):
+	case t.etcdWorked() && !p.HasStep(action.KindStopMember), p.HasStep(action.KindAwaitAPI) && (p.HasStep(action.KindStartMember) || p.Task != ""):
 		return action.KindAwaitAPI, t.o.sayf("The first API server was ready")
 	case p.HasStep(action.KindCanary):
 		return action.KindCanary, t.o.sayf("etcd accepted a test write")
@@ -77,58 +102,6 @@ func (o Options) runEnd(r Run) milestone {
 	}
 	return milestone{r.Ended, MarkNone, o.sayf("The run ended")}
 }
-
-// maxEarlyEvidence is how many events before the diagnosis are shown.
-const maxEarlyEvidence = 4
-
-// earlyEvidence returns the dated traces of the failure that precede the diagnosis, oldest first.
-// None proves when an outage began: for example, open connections outlive an expired certificate.
-func (t builder) earlyEvidence() []milestone {
-	d := t.c.Diagnosis
-	if !t.isIncident() || t.c.Facts == nil || rules.Has(d.Findings, rules.ClockSkew) {
-		return nil
-	}
-	var lastWrite milestone
-	all := []milestone{t.certificateExpiry()}
-	for _, m := range d.Members {
-		host, _ := t.c.Facts.Host(m.Host)
-		facts, _ := t.c.Facts.Member(m.Name)
-		if m.State != cluster.StateServing && facts.Process.OK && !facts.Process.Value.Running {
-			all = append(all, t.o.lastExit(host, m.Name))
-		}
-		if disk := facts.Disk.Value; t.hadNoQuorum() && disk.State == cluster.DirData && disk.Modified.After(lastWrite.at) {
-			lastWrite = milestone{disk.Modified, MarkWarn, t.o.sayf("Last write to a remaining data dir (%s)", m.Name)}
-		}
-	}
-	all = inOrder(slices.DeleteFunc(append(all, lastWrite), func(m milestone) bool { return !m.at.Before(d.At) }))
-	return all[:min(len(all), maxEarlyEvidence)]
-}
-
-// lastExit returns the last exit of a member that systemd or the container runtime recorded.
-func (o Options) lastExit(host cluster.HostFacts, member string) (last milestone) {
-	for _, r := range slices.Concat(host.Node.Units.Value, host.Node.Containers.Value) {
-		if end := r.Last.Value; r.Member == member && end.Ended.After(last.at) {
-			last = milestone{end.Ended, MarkWarn, o.sayf("Last exit of member %s (exit code %d)", member, end.Exit)}
-		}
-	}
-	return last
-}
-
-// certificateExpiry returns when a certificate expired, if that is the root cause.
-func (t builder) certificateExpiry() milestone {
-	const file, notAfter = 1, 3 // positions in the finding's arguments, which never change
-	f, _ := t.rootCause()
-	if !isExpiry(f.Code) || len(f.Text.Args) <= notAfter {
-		return milestone{}
-	}
-	at, err := time.Parse(time.RFC3339, f.Text.Args[notAfter])
-	if err != nil {
-		return milestone{}
-	}
-	return milestone{at, MarkWarn, t.o.sayf("Certificate %s expired on %s", codeSpan(f.Text.Args[file]), f.Subject)}
-}
-
-func isExpiry(c rules.Code) bool { return strings.HasSuffix(string(c), "-expired") }
 
 // milestoneLabel names a milestone with a letter, because the phases have numbers.
 func milestoneLabel(i int) string { return string(rune('A' + i)) }

@@ -227,7 +227,7 @@ const maxDiffLines = 1 << 20
 // addOutages adds the broken links and the changes before them to an incident report.
 func (t builder) addOutages(s *Section) {
 	var errs []string
-	for _, x := range t.c.Diagnosis.Outages {
+	for _, x := range t.diagnosis.Outages {
 		errs = append(errs, t.o.labelled(x.Host, t.o.text(x.Link.Why)))
 	}
 	s.addList(t.o.sayf("First failure on each node"), errs)

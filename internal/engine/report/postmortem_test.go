@@ -91,8 +91,7 @@ func TestOutageEndsWhenAQuorumHasStarted(t *testing.T) {
 		}
 	}
 	c.Plan.Steps = slices.DeleteFunc(c.Plan.Steps, func(s plan.Step) bool { return s.Action.Kind() == action.KindAwaitAPI })
-	b := builder{c: c, outcome: OutcomeOf(c), runs: groupRuns(c.Journal), doc: new(Report(c, Options{}))}
-	if got := b.outageEnd(); len(started) != 3 || !got.Equal(started[1]) {
+	if got := Report(c, Options{}).Incident.OutageEnd; len(started) != 3 || !got.Equal(started[1]) {
 		t.Errorf("got the end %s, want the second of %v", got, started)
 	}
 }
@@ -146,7 +145,7 @@ func wordingCases() map[string]wordingCase {
 		"unreachable":   {unreachable, []string{"Too little could be observed", "!could not create"}},
 		"velero":        {velero, []string{"velero restore describe", "!salvor case rollback", "!can be resumed"}},
 		"undo velero":   {veleroRollback, []string{"does not remove", "!Restore with Velero"}},
-		"long":          {longOutage(), []string{"at least 47 s", "3 h before the diagnosis", "Last exit of member cp-2", "MISSED if counted from the first evidence"}},
+		"long":          {longOutage(), []string{"at least 2 h 59 min", "3 h before the diagnosis", "Last exit of member cp-2", "MISSED if counted from the first evidence"}},
 		"skewed":        {skewed, []string{"began at an unknown time", "!Last exit", "met if counted from the diagnosis."}},
 		"healthy":       {healthy, []string{"found no failure", "at least 6.4 s", "The plan stopped etcd", "!unknown time"}},
 		"unwatched":     {unwatched, []string{"at least 46 s", "The result is not verified"}},

@@ -2,41 +2,30 @@ package report
 
 import (
 	"encoding/json"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
-// FollowUps returns the rollbacks and cleanups that are stored next to a case directory. It omits
-// those that it cannot read, because a report needs only its own case.
-func FollowUps(caseDir string) (all []casefile.Case) {
-	parent, name := filepath.Dir(caseDir), filepath.Base(caseDir)
-	entries, _ := os.ReadDir(parent)
-	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), name+"-") {
-			continue
-		}
-		if c, err := (casefile.Directory{Dir: filepath.Join(parent, e.Name())}).Load(); err == nil {
-			all = append(all, c)
+// finishedFollowUp returns a case's finished cleanup, or else its finished rollback. It returns nil if there is none.
+func finishedFollowUp(c casefile.Case, related []casefile.Case, cleanup bool) *casefile.Case {
+	for _, f := range related {
+		undoesCase := c.Plan != nil && f.Plan != nil && f.Plan.Undoes != "" && f.Plan.Undoes == c.Name
+		if undoesCase && isCleanup(*f.Plan) == cleanup && casefile.Ended(f.Journal) {
+			return &f
 		}
 	}
-	return all
+	return nil
 }
 
-// finishedFollowUp returns the name and the end of a case's cleanup, or else of its rollback, if there is one.
-func finishedFollowUp(c casefile.Case, followUps []casefile.Case, cleanup bool) (string, time.Time) {
-	for _, f := range followUps {
-		undoesCase := c.Plan != nil && f.Plan != nil && f.Plan.Undoes == c.Name
-		if undoesCase && isCleanup(*f.Plan) == cleanup && casefile.Ended(f.Journal) {
-			return f.Name, f.Journal[len(f.Journal)-1].At
-		}
+// rolledBackAt is zero unless another case has rolled back this one.
+func (t builder) rolledBackAt() time.Time {
+	if t.rollback == nil {
+		return time.Time{}
 	}
-	return "", time.Time{}
+	return t.rollback.Journal[len(t.rollback.Journal)-1].At
 }
 
 // movedData reports whether the journal shows that a data dir with files in it was moved aside.
@@ -62,12 +51,12 @@ func (t builder) oldDataNote() string {
 	return t.o.sayf("The old data dirs were renamed, not deleted. They are kept until you run `salvor case cleanup`.")
 }
 
-func (t builder) wasRolledBack() bool { return t.doc.RolledBackBy != "" }
+func (t builder) wasRolledBack() bool { return t.rollback != nil }
 
 // rollbackNotes returns what the summary says about the rollback of this case, or by this case.
 func (t builder) rollbackNotes() (notes []string) {
 	if t.wasRolledBack() {
-		notes = append(notes, t.o.sayf("Case %s rolled back the plan. The figures, data loss and checks below describe the state before that.", codeSpan(t.doc.RolledBackBy)))
+		notes = append(notes, t.o.sayf("Case %s rolled back the plan. The figures, data loss and checks below describe the state before that.", codeSpan(t.rollback.Name)))
 	}
 	if kept := t.c.Plan.Task.Traits().KeptByRollback; !kept.IsZero() && (t.wasRolledBack() || t.c.Plan.Undoes != "") {
 		notes = append(notes, t.o.text(kept))

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -18,26 +19,32 @@ func followUpOf(c casefile.Case, a action.Action) casefile.Case {
 	return completed(casefile.Case{}, plan.Plan{Case: c.Name + "-rollback-1", Undoes: c.Name, Steps: plan.OneAfterAnother("cp-1", a)}, caseTime(time.Hour))
 }
 
-func storeCase(t *testing.T, parent string, c casefile.Case) {
+func storeCase(t *testing.T, parent string, c casefile.Case) casefile.Directory {
 	t.Helper()
 	dir, err := casefile.Create(parent, c.Name)
 	var lines bytes.Buffer
 	for _, e := range c.Journal {
 		err = errors.Join(err, json.NewEncoder(&lines).Encode(e))
 	}
-	if err := errors.Join(err, dir.Write(casefile.PlanFile, c.Plan), dir.WriteBytes(casefile.JournalFile, lines.Bytes())); err != nil {
+	for name, doc := range map[string]any{casefile.FactsFile: c.Facts, casefile.DiagnosisFile: c.Diagnosis, casefile.PlanFile: c.Plan, casefile.VerdictFile: c.Verdict} {
+		if !reflect.ValueOf(doc).IsNil() {
+			err = errors.Join(err, dir.Write(name, doc))
+		}
+	}
+	if err := errors.Join(err, dir.WriteBytes(casefile.JournalFile, lines.Bytes())); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := dir.Load(); err != nil {
 		t.Fatal(err)
 	}
+	return dir
 }
 
 func TestReportOfARolledBackCase(t *testing.T) {
 	for _, c := range []casefile.Case{majorityPassed(), failedCase()} {
 		parent, rollback := t.TempDir(), followUpOf(c, action.StopMember{Member: "cp-1"})
 		storeCase(t, parent, rollback)
-		d := Report(c, Options{}, FollowUps(filepath.Join(parent, c.Name))...)
+		d := Report(c, Options{}, Related(filepath.Join(parent, c.Name))...)
 		if d.RolledBackBy != rollback.Name || d.Outcome != OutcomeOf(c) {
 			t.Errorf("got outcome %s, rolled back by %q; want %s and %q", d.Outcome, d.RolledBackBy, OutcomeOf(c), rollback.Name)
 		}

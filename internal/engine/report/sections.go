@@ -3,24 +3,53 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// builder builds the sections of one report.
+// builder describes one case, and builds the sections of a report.
 type builder struct {
 	c       casefile.Case
 	o       Options
 	outcome Outcome
 	runs    []Run
 	line    Timeline
-	doc     *Document
-	// rolledBackAt is zero unless another case has rolled back this one.
-	rolledBackAt time.Time
+	// diagnosis is what the case responds to. Unlike c.Diagnosis, it can be an earlier case's.
+	diagnosis *diagnose.Diagnosis
+	// rollback is nil unless another case has rolled back this one.
+	rollback *casefile.Case
 	// cleanedUpBy names the case that has deleted what this one kept, if any.
 	cleanedUpBy string
+	// incident is the one that this case belongs to, and all has every known case of the cluster. They
+	// are set only in a builder that builds sections.
+	incident, all incident
+}
+
+func newBuilder(c casefile.Case, o Options, related []casefile.Case) builder {
+	if c.Diagnosis != nil && c.Plan != nil {
+		c.Diagnosis = new(c.Diagnosis.WithPlan())
+	}
+	t := builder{c: c, o: o, outcome: OutcomeOf(c), runs: groupRuns(c.Journal), rollback: finishedFollowUp(c, related, false)}
+	t.diagnosis = c.Diagnosis
+	if c.Plan != nil {
+		t.line = TimelineOf(*c.Plan, c.Journal, time.Time{})
+	}
+	if cleanup := finishedFollowUp(c, related, true); cleanup != nil {
+		t.cleanedUpBy = cleanup.Name
+	}
+	return t
+}
+
+// steps returns how many of the plan's steps are done, and how many it has.
+func (t builder) steps() (done, all int) {
+	if t.c.Plan == nil {
+		return 0, 0
+	}
+	return len(doneSteps(*t.c.Plan, t.c.Journal)), len(t.c.Plan.Steps)
 }
 
 func (s *Section) addText(m Mark, text string) {
@@ -53,9 +82,16 @@ func (s *Section) addTable(t Table) {
 	}
 }
 
+// addLongTable adds a table that brief Markdown leaves out.
+func (s *Section) addLongTable(t Table) {
+	if t = t.withoutEmptyColumns(); len(t.Rows) > 0 {
+		s.Blocks = append(s.Blocks, Block{Table: &t, long: true})
+	}
+}
+
 func (t builder) title() string {
-	name := cmp.Or(t.doc.Cluster, t.c.Name)
-	if t.isIncident() && t.outcome != OutcomeHealthy {
+	name := cmp.Or(t.config().Cluster, t.c.Name)
+	if t.isIncident() && t.incident.first().outcome != OutcomeHealthy {
 		return t.o.sayf("Incident report: %s", name)
 	}
 	return t.o.sayf("Operation report: %s", name)
@@ -69,6 +105,10 @@ func (t builder) headline(addLoss func(string) string) string {
 	switch {
 	case t.wasRolledBack():
 		return o.sayf("This case was rolled back.")
+	case t.overtakenBy() != "":
+		text = o.sayf("Not finished, and superseded by case %s.", t.overtakenBy())
+	case t.outcome == OutcomePlanned && len(t.incident.attempts()) > 0:
+		text = o.sayf("An earlier attempt has not ended the incident, and this plan has not started.")
 	case t.outcome == OutcomeIncomplete:
 		omitted, _ := t.c.Plan.Omitted()
 		text += " " + o.text(omitted)
@@ -81,8 +121,12 @@ func (t builder) headline(addLoss func(string) string) string {
 	case t.outcome.partial() && !t.c.Plan.Task.Resumable(),
 		t.outcome == OutcomeStopped && !t.c.Plan.Task.Traits().BeforeResume.IsZero():
 		text = o.sayf("Stopped before all steps were done.")
-	case t.outcome.completed() && !t.c.Plan.Loss.NoneKnown():
+	}
+	if t.hasLostData() {
 		text = addLoss(text)
+	}
+	for _, a := range t.lostInOtherIncidents() {
+		text = o.sayf("%s The unfinished case %s lost data in an earlier incident.", text, a.Case)
 	}
 	if n := len(t.runs); n > 1 {
 		text = o.sayf("%s It took %d runs.", text, n)
@@ -90,8 +134,16 @@ func (t builder) headline(addLoss func(string) string) string {
 	return text
 }
 
+// hasLostData reports whether the incident has lost data so far, or an unknown amount.
+func (t builder) hasLostData() bool {
+	// A task that has passed makes no claim about its loss.
+	recovered := t.outcome.completed() && (t.c.Plan.Task == "" || t.outcome == OutcomeUnverified || t.outcome == OutcomeNotProven)
+	lostEarlier := slices.ContainsFunc(t.earlierLosses(), func(l caseLoss) bool { return !l.loss.NoneKnown() })
+	return (recovered || lostEarlier) && !t.totalLoss().NoneKnown()
+}
+
 func (t builder) withLoss(text string) string {
-	if t.c.Plan.Loss.Revisions.OK {
+	if t.totalLoss().Revisions.OK {
 		return t.o.sayf("%s Acknowledged writes were lost.", text)
 	}
 	return t.o.sayf("%s The amount of data lost is unknown.", text)
@@ -99,8 +151,11 @@ func (t builder) withLoss(text string) string {
 
 // withLossBelow is like withLoss, and refers to the report's section on the loss.
 func (t builder) withLossBelow(text string) string {
-	if t.c.Plan.Loss.Revisions.OK {
+	switch loss := t.totalLoss(); {
+	case loss.Revisions.OK:
 		return t.o.sayf("%s Acknowledged writes were lost; see below.", text)
+	case t.reachesLogEnd():
+		return t.o.sayf("%s The data reaches the end of the shipped log, at %s. Any later writes are lost.", text, timestamp(loss.Since))
 	}
 	return t.o.sayf("%s The amount of data lost is unknown; see below.", text)
 }
@@ -143,7 +198,7 @@ func (t builder) addFindings(s *Section) {
 		s.addText(MarkGood, o.sayf("No problems were found."))
 		return
 	}
-	s.addText(MarkNone, o.sayf("Findings, causes first:"))
+	s.Blocks = append(s.Blocks, Block{Text: o.sayf("Findings, causes first:"), long: t.outcome.begun()})
 	tab := Table{Head: []string{o.sayf("severity"), o.sayf("finding"), o.sayf("evidence")}}
 	for _, f := range SortedBySeverity(d.Findings) {
 		weight := o.text(f.Severity.Text())
@@ -152,11 +207,11 @@ func (t builder) addFindings(s *Section) {
 		}
 		tab.Rows = append(tab.Rows, Row{severityMark(f.Severity), []string{weight, o.text(f.Text), o.text(i18n.Join(f.ExplainEvidence(), "; "))}})
 	}
-	s.Blocks = append(s.Blocks, Block{Table: &tab, Layout: layoutFindings})
+	s.Blocks = append(s.Blocks, Block{Table: &tab, Layout: layoutFindings, long: t.outcome.begun()})
 }
 
 // clusterName returns the cluster's name, or "etcd" if it has none.
-func (t builder) clusterName() string { return cmp.Or(t.doc.Cluster, "etcd") }
+func (t builder) clusterName() string { return cmp.Or(t.config().Cluster, "etcd") }
 
 // runsSection lists every run and attempt, with their errors.
 func (t builder) runsSection() Section {
@@ -174,11 +229,11 @@ func (t builder) runsSection() Section {
 			s.addText(MarkNone, o.sayf("Run %d was started at %s by %s, resuming %s after the previous run.",
 				i+1, timestamp(r.Began), by, o.formatDuration(r.Began.Sub(t.runs[i-1].Last))))
 		}
-		s.addTable(t.attemptTable(r))
+		s.addLongTable(t.attemptTable(r))
 		t.addRunEnd(&s, r)
 	}
-	if t.doc.Steps > 0 {
-		s.addText(MarkNone, o.sayf("%d of %d {step|steps} {1:2:is|are} done.", t.doc.StepsDone, t.doc.Steps))
+	if done, all := t.steps(); all > 0 {
+		s.addText(MarkNone, o.sayf("%d of %d {step|steps} {1:2:is|are} done.", done, all))
 	}
 	return s
 }

@@ -14,13 +14,14 @@ const maxEvidence = 6
 
 func isHazard(f rules.Finding) bool { return strings.HasPrefix(string(f.Code), "hazard-") }
 
-// failures returns the findings without those that only concern backups and restoring them.
+// failures returns the findings without those that only concern backups, restoring them and Salvor's own cases.
 func (t builder) failures() []rules.Finding {
-	if !t.isIncident() || t.doc.Scenario == diagnose.Healthy {
+	if !t.isIncident() || t.diagnosis.Scenario == diagnose.Healthy {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(t.c.Diagnosis.Findings), func(f rules.Finding) bool {
-		return isHazard(f) || strings.HasPrefix(string(f.Code), "backup-")
+	return slices.DeleteFunc(slices.Clone(t.diagnosis.Findings), func(f rules.Finding) bool {
+		aboutACase := f.Code == rules.CaseUnfinished || f.Code == rules.CaseAbandoned || f.Code == rules.RewindUnfinished
+		return aboutACase || isHazard(f) || strings.HasPrefix(string(f.Code), "backup-")
 	})
 }
 
@@ -50,6 +51,27 @@ func (o Options) findingTitle(same []rules.Finding) string {
 // causeSection states what failed. It uses the findings' titles and evidence, because their texts
 // and the diagnosis's summary also tell the operator what to do.
 func (t builder) causeSection() Section {
+	s := t.incident.first().firstCause()
+	s.addList(t.o.sayf("Causes that appeared later"), t.incident.laterCauses())
+	return s
+}
+
+// laterCauses names the causes that a repair has uncovered. What a diagnosis finds after an attempt has
+// replaced the data is that attempt's work, and not a cause.
+func (in incident) laterCauses() (titles []string) {
+	first, _ := in.first().rootCause()
+	for i, t := range in[1:] {
+		if in[i].rebuilds() && in[i].outcome.begun() {
+			break
+		}
+		if cause, ok := t.rootCause(); ok && cause.Code != first.Code && !rules.IsSymptom(cause.Code) {
+			titles = append(titles, t.o.findingTitle(t.findingsWith(cause.Code)))
+		}
+	}
+	return titles
+}
+
+func (t builder) firstCause() Section {
 	o := t.o
 	s := Section{ID: "cause", Title: o.sayf("Root cause")}
 	cause, ok := t.rootCause()
@@ -62,7 +84,7 @@ func (t builder) causeSection() Section {
 		t.addOutages(&s)
 		t.addSymptoms(&s, cause.Code)
 	case !t.isIncident():
-	case t.doc.Scenario != diagnose.Healthy:
+	case t.diagnosis.Scenario != diagnose.Healthy:
 		s.addText(MarkOpen, o.sayf("The diagnosis did not identify a root cause."))
 	case t.c.Plan != nil:
 		s.addText(MarkNone, o.sayf("The diagnosis found no failure. The case does not record why the operator requested this plan."))

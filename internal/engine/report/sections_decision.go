@@ -15,6 +15,7 @@ func (t builder) decisionSection() Section {
 		return s
 	}
 	t.addSource(&s)
+	brief := len(s.Blocks)
 	if d := t.c.Diagnosis; d != nil && len(d.Candidates) > 0 {
 		s.addText(MarkNone, t.o.sayf("All possible data sources:"))
 		table, more := t.o.candidateTable(*d)
@@ -31,6 +32,9 @@ func (t builder) decisionSection() Section {
 	if d := t.c.Diagnosis; d != nil {
 		t.addAdvice(&s, *d)
 	}
+	for i := brief; i < len(s.Blocks); i++ {
+		s.Blocks[i].long = t.outcome.begun()
+	}
 	return s
 }
 
@@ -43,7 +47,9 @@ func (t builder) addSource(s *Section) {
 			t.addOverride(s, id)
 		}
 		s.addText(MarkNone, o.sayf("Plan %s: %d {step|steps} on %s.", codeSpan(t.c.Plan.ID), len(t.c.Plan.Steps), o.joinWithCommas(t.c.Plan.Hosts())))
-		s.addItems(o.renderAll(warnings(*t.c.Plan)))
+		if all := distinct(o.renderAll(warnings(*t.c.Plan))); len(all) > 0 {
+			s.Blocks = append(s.Blocks, Block{Items: all, long: t.outcome == OutcomeRecovered})
+		}
 		return
 	}
 	switch t.outcome {
@@ -73,14 +79,15 @@ func (t builder) addOverride(s *Section, id string) {
 // addApprovals adds who approved the plan.
 func (t builder) addApprovals(s *Section) {
 	o := t.o
-	for _, a := range t.doc.Accepted {
+	accepted := acceptances(t.c.Journal)
+	for _, a := range accepted {
 		by, note := o.operator(a.By), ""
 		if a.Note != "" {
 			note = o.say("decided.note", " (%s)", o.text(ApprovalText(a.Note)))
 		}
 		s.addText(MarkNone, o.sayf("At %s, %s approved the plan%s.", timestamp(a.At), by, note))
 	}
-	if len(t.doc.Accepted) == 0 && len(t.runs) > 0 {
+	if len(accepted) == 0 && len(t.runs) > 0 {
 		s.addText(MarkNone, o.sayf("The journal records no approval."))
 	}
 }
@@ -105,66 +112,6 @@ func codeSpan(s string) string {
 	return "`" + s + "`"
 }
 
-// lossLine describes the loss at this stage of the case: actual, announced, or none.
-func (t builder) lossLine() (Mark, string) {
-	o := t.o
-	switch {
-	case t.c.Plan == nil && t.outcome == OutcomeEmpty:
-		return MarkNone, ""
-	case t.c.Plan == nil:
-		return MarkNone, o.joinSentences(o.sayf("At the diagnosis: %s.", o.text(t.doc.Level.Data.Text())),
-			o.sayf("Nothing was changed, so Salvor caused no data loss."))
-	case !t.outcome.begun():
-		mark, loss := t.plannedLoss()
-		return mark, o.sayf("The plan has not run, so Salvor caused no data loss. If it runs: %s", loss)
-	case t.outcome.partial():
-		_, loss := t.plannedLoss()
-		return MarkOpen, o.sayf("The plan is not complete. If it completes: %s", loss)
-	case t.outcome == OutcomeUnverified || t.outcome == OutcomeNotProven:
-		_, loss := t.plannedLoss()
-		return MarkOpen, o.sayf("The result is not verified. According to the plan: %s", loss)
-	}
-	return t.plannedLoss()
-}
-
-// plannedLoss is like planLoss, but does not promise that a task or a cleanup loses nothing. Their
-// Loss covers neither volumes and files, nor changes that the source of an undelete lacks.
-func (t builder) plannedLoss() (Mark, string) {
-	p := *t.c.Plan
-	if (p.Task != "" || isCleanup(p)) && p.Loss.None() && !p.OverwritesFiles() {
-		return MarkOpen, t.o.sayf("This operation does not replace etcd's current data. Salvor does not measure other losses.")
-	}
-	return t.o.planLoss(p)
-}
-
-func (t builder) lossSection() Section {
-	s := Section{ID: "lost", Title: t.o.sayf("Data lost")}
-	if m, text := t.lossLine(); text != "" {
-		s.addText(m, text)
-	}
-	if times := t.doc.Times; t.outcome == OutcomeRecovered && t.c.Plan.Task == "" && !t.c.Plan.Loss.NoneKnown() {
-		achieved := t.rpoAchieved()
-		s.addText(MarkNone, t.o.joinSentences(achieved, t.o.describeRPO(times.RPO, times.RPOMet)))
-	}
-	if t.c.Plan != nil {
-		if heading, lines := t.o.lossSample(t.c.Plan.Loss); heading != "" {
-			s.addText(MarkNone, heading)
-			s.addItems(lines)
-		}
-		t.addLossEvidence(&s)
-	}
-	if note := t.oldDataNote(); note != "" {
-		s.addText(MarkNone, note)
-	}
-	if host, command := lossDiffCommand(t.c); command != "" && t.outcome.completed() && !t.wasRolledBack() && t.cleanedUpBy == "" {
-		s.addText(MarkNone, t.o.sayf("To list every object that was created, changed or deleted since, run this on %s: `%s`", host, command))
-	}
-	if host, command := lossDiffCommandBeforeRun(t.c); command != "" && !t.outcome.begun() {
-		s.addText(MarkNone, t.o.sayf("To list every object that was created, changed or deleted since, run this on %s: `%s`", host, command))
-	}
-	return s
-}
-
 // verificationSection lists every check of the verdict.
 func (t builder) verificationSection() Section {
 	s := Section{ID: "proven", Title: t.o.sayf("What was verified")}
@@ -187,89 +134,10 @@ func (t builder) verificationSection() Section {
 	for _, c := range distinctChecks(*v) {
 		tab.Rows = append(tab.Rows, Row{checkMark(c.Result), []string{o.text(checkName(c.Name)), o.text(c.Result.Text()), o.text(c.Text)}})
 	}
-	s.addTable(tab)
+	if v.Passed {
+		s.addLongTable(tab)
+	} else {
+		s.addTable(tab)
+	}
 	return s
-}
-
-// timesSection compares the durations with the objectives.
-func (t builder) timesSection() Section {
-	s := Section{ID: "times", Title: t.o.sayf("Recovery objectives (RTO, RPO)")}
-	if t.c.Plan == nil || t.c.Plan.Undoes != "" || !t.outcome.begun() {
-		return s
-	}
-	o, times := t.o, t.doc.Times
-	if t.c.Plan.Task != "" {
-		s.addText(MarkNone, o.sayf("The objectives apply only to a recovery of etcd."))
-		return s
-	}
-	if !times.From.IsZero() {
-		s.addText(MarkNone, o.sayf("All durations are measured from %s, when the observation began. Salvor cannot know when the outage itself began.",
-			timestamp(times.From)))
-	}
-	reached := func(v *float64) string {
-		if v == nil {
-			return o.sayf("not reached")
-		}
-		return o.formatDuration(fromSeconds(*v))
-	}
-	var lines []string
-	if d := t.c.Diagnosis; d != nil && d.Level.Availability == diagnose.T1 && d.Scenario != diagnose.NoSpace && !t.stopsServingCluster() {
-		lines = append(lines, o.sayf("etcd had quorum throughout."))
-	}
-	lines = append(lines, o.sayf("Time to the first quorum read: %s.", reached(times.ToQuorum)),
-		o.sayf("Time to the first write read back from every member: %s.",
-			reached(times.ToCanary)),
-		o.sayf("Time to successful verification: %s.", reached(times.ToVerdict)), o.describeRTO(times.RTO, times.RTOMet))
-	achieved := t.rpoAchieved()
-	s.addItems(append(lines, achieved, o.describeRPO(times.RPO, times.RPOMet)))
-	return s
-}
-
-// describeRTO says whether an RTO is set, in seconds, and whether it was met.
-func (o Options) describeRTO(want *float64, met *bool) string {
-	if want == nil {
-		return o.sayf("No RTO objective is configured.")
-	}
-	objective := o.formatDuration(fromSeconds(*want))
-	switch {
-	case met == nil:
-		return o.sayf("RTO objective %s: cannot be evaluated yet.", objective)
-	case *met:
-		return o.sayf("RTO objective %s: met.", objective)
-	}
-	return o.sayf("RTO objective %s: MISSED.", objective)
-}
-
-// describeRPO says whether an RPO is set, in seconds, and whether it was met.
-func (o Options) describeRPO(want *float64, met *bool) string {
-	if want == nil {
-		return o.sayf("No RPO objective is configured.")
-	}
-	objective := o.formatDuration(fromSeconds(*want))
-	switch {
-	case met == nil:
-		return o.sayf("RPO objective %s: cannot be evaluated.", objective)
-	case *met:
-		return o.sayf("RPO objective %s: met.", objective)
-	}
-	return o.sayf("RPO objective %s: MISSED, or not shown to be met.", objective)
-}
-
-// rpoAchieved describes the period whose writes were lost.
-func (t builder) rpoAchieved() string {
-	o, times := t.o, t.doc.Times
-	switch {
-	case !t.outcome.completed():
-		return o.sayf("RPO: nothing was recovered, so there is nothing to measure.")
-	case t.c.Plan.OverwritesFiles():
-		return o.sayf("RPO achieved: unknown.")
-	case t.c.Plan.Loss.NoneKnown() && t.c.Plan.Loss.Proven:
-		return o.sayf("RPO achieved: 0. No acknowledged write is lost.")
-	case t.c.Plan.Loss.NoneKnown():
-		return o.sayf("RPO achieved: 0 as far as is known, but not verified.")
-	case times.RPOAtMost == nil:
-		return o.sayf("RPO achieved: unknown.")
-	}
-	return o.sayf("RPO achieved: at most %s (from the source's last write to the start of the observation).",
-		o.formatDuration(fromSeconds(*times.RPOAtMost)))
 }

@@ -45,6 +45,9 @@ func (t builder) nextSteps() []string {
 	if t.wasRolledBack() {
 		return []string{o.sayf("Run `%s`.", "salvor diagnose")}
 	}
+	if later := t.overtakenBy(); later != "" {
+		return []string{o.sayf("Do not continue or undo this case. See `salvor case report %s`.", later)}
+	}
 	switch t.outcome {
 	case OutcomeHealthy, OutcomeDiagnosed:
 		return []string{o.sayf("Run `%s`.", cmp.Or(t.c.Diagnosis.Next, "salvor status"))}
@@ -116,13 +119,14 @@ func (t builder) stepsAfterRecovery() []string {
 	o, p := t.o, *t.c.Plan
 	out := []string{t.firstStepAfterSuccess()}
 	out = append(out, o.renderAll(p.UndeleteAdvice())...)
-	if p.Quarantines() {
-		out = append(out, o.sayf("The cluster is in QUARANTINE until you lift it. See `salvor workloads quarantine show`."))
+	if warning := DroppedRewind(p); !warning.IsZero() {
+		out = append(out, o.text(warning))
 	}
-	if p.Task == "" && !p.Loss.NoneKnown() {
+	out = append(out, t.quarantineSteps()...)
+	if t.hasLostData() {
 		out = append(out, o.sayf("Check external resources: nodes, volumes and load balancers created after the source was taken may still exist, although the cluster no longer knows them."))
 	}
-	switch p.Scenario {
+	switch t.firstScenario() {
 	case diagnose.NoSpace:
 		out = append(out, o.sayf("Find what filled the db, or raise the quota, before it happens again."))
 	case diagnose.Stopped:
@@ -135,8 +139,23 @@ func (t builder) stepsAfterRecovery() []string {
 			out = append(out, o.sayf("Keep %s stopped until it has rejoined.", m.Member))
 		}
 	}
-	switch {
-	case t.cleanedUpBy != "":
+	for _, a := range t.incident.attempts() {
+		out = append(out, a.cleanupSteps()...)
+	}
+	return out
+}
+
+// firstScenario returns the scenario with which the incident began.
+func (t builder) firstScenario() diagnose.Scenario {
+	if first := t.incident.first(); first.isIncident() {
+		return first.diagnosis.Scenario
+	}
+	return t.c.Plan.Scenario
+}
+
+func (t builder) cleanupSteps() (out []string) {
+	switch o, p := t.o, *t.c.Plan; {
+	case t.cleanedUpBy != "" || t.wasRolledBack():
 	case t.movedData():
 		out = append(out, o.sayf("When you no longer need the old data dirs, run `salvor case cleanup %s`.", t.c.Name))
 	case p.HasStep(action.KindSetAside):

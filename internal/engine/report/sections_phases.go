@@ -17,8 +17,11 @@ func (o Options) operator(by string) string { return cmp.Or(by, o.sayf("an unnam
 func (t builder) phasesSection() Section {
 	o := t.o
 	s := Section{ID: "phases", Title: o.sayf("What was done")}
-	if len(t.runs) == 0 {
+	if len(t.incident.attempts()) == 0 {
 		s.addText(MarkNone, o.say("did.nothing", "Nothing was changed."))
+	}
+	if len(t.incident) > 1 {
+		s.addTable(t.caseTable())
 	}
 	if t.c.Plan == nil {
 		return s
@@ -37,6 +40,37 @@ func (t builder) phasesSection() Section {
 	s.addList(o.sayf("Objects in the plan"), o.firstLines(t.recreatedObjects(), maxObjects))
 	s.addList(o.sayf("Problems"), o.firstLines(distinct(t.problems()), maxEvidence))
 	return s
+}
+
+// caseTable lists the cases of the incident.
+func (t builder) caseTable() Table {
+	o := t.o
+	tab := Table{Head: []string{o.sayf("time (UTC)"), o.sayf("case"), o.sayf("plan"), o.sayf("result")}}
+	for i, c := range t.incident {
+		purpose := ""
+		if c.c.Plan != nil {
+			purpose = c.purpose(t.incident[:i])
+		}
+		tab.Rows = append(tab.Rows, Row{c.outcome.mark(), []string{timeOfDay(c.began()), codeSpan(c.c.Name), purpose, c.shortOutcome()}})
+	}
+	return tab
+}
+
+// shortOutcome says in a word or two how a case has ended.
+func (t builder) shortOutcome() string {
+	switch o := t.o; {
+	case t.wasRolledBack():
+		return o.sayf("rolled back")
+	case t.c.Plan == nil:
+		return o.sayf("no plan")
+	case !t.outcome.begun():
+		return o.sayf("not started")
+	case t.outcome.partial():
+		return o.sayf("interrupted")
+	case t.outcome == OutcomeRecovered:
+		return o.sayf("passed")
+	}
+	return t.o.sayf("not proven")
 }
 
 func (o Options) phaseResult(x PhaseProgress) (Mark, string) {

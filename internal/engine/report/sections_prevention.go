@@ -2,7 +2,9 @@ package report
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
@@ -21,23 +23,33 @@ func (t builder) prevention() (out []string) {
 	if !t.isIncident() {
 		return nil
 	}
-	cause, ok := t.rootCause()
+	first := t.incident.first()
+	cause, ok := first.rootCause()
 	if ok {
 		out = append(out, o.preventCause(cause.Code))
 	}
-	warnings := slices.DeleteFunc(t.c.Diagnosis.Alarms(), func(f rules.Finding) bool {
+	warnings := slices.DeleteFunc(first.diagnosis.Alarms(), func(f rules.Finding) bool {
 		return f.Severity != rules.Warning || f.Code == cause.Code || isHazard(f)
 	})
 	for _, same := range byCode(warnings) {
 		out = append(out, o.sayf("Resolve this warning if it persists: %s. See `salvor explain %s`.", o.findingTitle(same), same[0].Code))
 	}
-	if t.doc.Level.Data == diagnose.D2 && t.outcome.completed() && !p.Loss.NoneKnown() {
+	if first.diagnosis.Level.Data == diagnose.D2 && t.hasLostData() && !t.dataAttempt().usesShippedLog() {
 		out = append(out, o.sayf("To lose less data next time, check with `salvor status` that etcd's log is shipped to the vault. `salvor protect` sets that up."))
 	}
 	if ok {
 		out = append(out, o.sayf("Check how well the cluster is prepared with `salvor cluster audit`, and rehearse a restore with `salvor backup drill`."))
 	}
 	return out
+}
+
+// usesShippedLog reports whether the plan's data is a backup with the shipped log replayed on it.
+func (t builder) usesShippedLog() bool {
+	if t.c.Plan == nil {
+		return false
+	}
+	source := cluster.ParseSource(t.c.Plan.Source.Name())
+	return source.Kind == cluster.SourceVault && strings.Contains(source.Name, "@")
 }
 
 func (o Options) preventExpiry() string {

@@ -5,14 +5,14 @@ import (
 
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // Times holds the durations of a case and the objectives that they are compared with. An unknown
 // value is absent, never zero.
 type Times struct {
-	// From is when the observation began. All durations are measured from it, because the start of the
-	// outage itself is unknown.
+	// From is when the incident's first observation began. All durations are measured from it, because the
+	// exact start of the outage is unknown.
 	From time.Time `json:"from,omitzero"`
 	// ToQuorum, ToCanary and ToVerdict are the seconds from From to the first linearizable read, to the
 	// first write read back from every member, and to successful verification.
@@ -29,13 +29,11 @@ type Times struct {
 	RPOMet    *bool    `json:"rpoMet,omitempty"`
 }
 
-func timesOf(c casefile.Case) Times {
+func (b builder) times() Times {
 	var t Times
-	switch {
-	case c.Facts != nil:
-		t.From = c.Facts.At
-	case c.Diagnosis != nil:
-		t.From = c.Diagnosis.At
+	c, first := b.c, b.incident.first()
+	if first.diagnosis != nil || first.c.Facts != nil {
+		t.From = first.began()
 	}
 	t.setObjectives(c)
 	if c.Plan == nil || t.From.IsZero() {
@@ -49,8 +47,12 @@ func timesOf(c casefile.Case) Times {
 	if t.RTO != nil && t.ToVerdict != nil {
 		t.RTOMet = new(*t.ToVerdict <= *t.RTO)
 	}
-	if OutcomeOf(c).completed() {
-		t.setRPOBound(*c.Plan)
+	if b.outcome.completed() && !c.Plan.OverwritesFiles() {
+		lastWrite := t.From
+		if d, found := b.incident.downtime(); found && !first.wasDown() {
+			lastWrite = d.start() // the cluster served until the plan stopped it
+		}
+		t.setRPOBound(b.totalLoss(), lastWrite)
 	}
 	return t
 }
@@ -71,19 +73,16 @@ func (t *Times) setObjectives(c casefile.Case) {
 	}
 }
 
-// setRPOBound computes an upper bound on the period of lost writes. The time of the last write is unknown,
-// so the period extends to the observation. There is no bound if the loss is unproven, the source's
-// time is unreliable, the histories forked, or files in a volume are overwritten.
-func (t *Times) setRPOBound(p plan.Plan) {
+// setRPOBound computes an upper bound on the period of lost writes, which ends at lastWrite at the latest.
+// There is no bound if the loss is unproven, the source's time is unreliable, or the histories forked.
+func (t *Times) setRPOBound(l selection.Loss, lastWrite time.Time) {
 	switch {
-	case p.OverwritesFiles():
-		return
-	case p.Loss.NoneKnown() && p.Loss.Proven:
+	case l.None():
 		t.RPOAtMost = seconds(0)
-	case p.Loss.NoneKnown() || p.Loss.Since.IsZero() || p.Loss.SinceIsFileTime || p.Loss.Forked:
+	case l.NoneKnown() || l.Since.IsZero() || l.SinceIsFileTime || l.Forked:
 		return
 	default:
-		t.RPOAtMost = secondsBetween(p.Loss.Since, t.From)
+		t.RPOAtMost = secondsBetween(l.Since, lastWrite)
 	}
 	if t.RPO != nil && t.RPOAtMost != nil {
 		t.RPOMet = new(*t.RPOAtMost <= *t.RPO)

@@ -79,7 +79,10 @@ func PlanRenewal(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, wi
 	if errors.Is(err, plan.ErrNothingToDo) {
 		return p, noneDue(unseen, len(decision.Skipped))
 	}
-	return p, cmp.Or(err, p.CheckRestarts(now.Diagnosis))
+	if err := cmp.Or(err, p.CheckRestarts(now.Diagnosis)); err != nil {
+		return p, err
+	}
+	return p, w.KeepOutage(caseName, now)
 }
 
 // renewalRefusal returns why no certificate may be renewed, or nil if the renewal can proceed.

@@ -159,7 +159,10 @@ func PlanNewCA(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, from
 	}
 	r.Warnings = append(r.Warnings, rotate.RestartsForCA(all)...)
 	p, err = plan.NewCA(r)
-	return p, r, cmp.Or(err, p.CheckRestarts(now.Diagnosis))
+	if err := cmp.Or(err, p.CheckRestarts(now.Diagnosis)); err != nil {
+		return p, r, err
+	}
+	return p, r, w.KeepOutage(caseName, now)
 }
 
 // hostsWithoutKeys returns the control plane hosts that have no CA. It fails unless that is all of

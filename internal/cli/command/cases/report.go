@@ -23,11 +23,10 @@ func ReportCommand(sess *session.Session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			c, err := directory.Load()
+			doc, err := report.Load(directory, sess.UI.Style())
 			if err != nil {
 				return err
 			}
-			doc := report.Report(c, sess.UI.Style(), report.FollowUps(directory.Dir)...)
 			switch sess.UI.Format {
 			case "json":
 				return sess.UI.JSON("Report", doc)

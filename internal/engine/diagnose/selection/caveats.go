@@ -1,6 +1,7 @@
 package selection
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -78,17 +79,19 @@ func danglingLinks(v view.Cluster) i18n.Text {
 // endOfRecords says that nothing shows what was written after a source, or after a witness's last record.
 func (e *evidence) endOfRecords(c *source) i18n.Text {
 	end, fromLog := c.backup((*cluster.BackupFacts).IsLogEnd)
-	switch witnessed := lastWitnessed(e.v); {
+	switch witness, witnessed := highestWitness(e.v, e.highest.Value); {
 	case c.Kind == FromPages:
 		return remainsDoubt(e.v.Member(c.Member))
 	case c.Integrity == Unusable && !c.Revision.OK:
 	case c.Kind == FromCopy:
 		return i18n.New("candidate.copy-doubt",
 			"This data dir was copied or moved to %s. It lacks an unknown number of writes made elsewhere since then.", c.Path)
-	case e.highest.OK && !witnessed.IsZero():
+	case e.highest.OK && witnessed && witness.Revision.Value < e.highest.Value:
+		return i18n.New("candidate.highest-known", "The highest known revision is %d; later writes are not counted.", e.highest.Value)
+	case e.highest.OK && witnessed:
 		return i18n.New("candidate.witnessed",
 			"The highest known revision, %d, was recorded at %s; later writes are not counted.",
-			e.highest.Value, witnessed.UTC().Format(time.RFC3339))
+			e.highest.Value, witness.At.UTC().Format(time.RFC3339))
 	case fromLog && c.Reached() >= end.Revision:
 		return i18n.New("candidate.log-end",
 			"The shipped log ends at %s. Writes acknowledged after that are lost.", end.Created.UTC().Format(time.RFC3339))
@@ -96,16 +99,28 @@ func (e *evidence) endOfRecords(c *source) i18n.Text {
 	return e.danglingLinks
 }
 
-// lastWitnessed returns when any witness last recorded a revision.
-func lastWitnessed(v view.Cluster) (at time.Time) {
+// highestWitness returns the dated record with the highest revision up to a limit. Of several, it returns the last.
+func highestWitness(v view.Cluster, limit int64) (best cluster.WitnessFacts, found bool) {
 	for i := range v.Facts.Hosts {
 		for _, w := range v.Facts.Hosts[i].Witnesses {
-			if w.Revision.OK && w.At.After(at) {
-				at = w.At
+			isBetter := cmp.Or(cmp.Compare(w.Revision.Value, best.Revision.Value), w.At.Compare(best.At)) > 0
+			if w.Revision.OK && w.Revision.Value <= limit && !w.At.IsZero() && isBetter {
+				best, found = w, true
 			}
 		}
 	}
-	return at
+	return best, found
+}
+
+// lostSince returns the time after which a source's writes are lost. A source is dated when it was saved or
+// shipped, which is a little after its last write, so a witness may have seen a lost write before that.
+func (e *evidence) lostSince(c *source) time.Time {
+	w, found := highestWitness(e.v, e.highest.Value)
+	sawLostWrite := found && c.Revision.OK && w.Revision.Value > c.Revision.Value
+	if sawLostWrite && w.At.Before(c.Loss.Since) && !c.Loss.SinceIsFileTime {
+		return w.At
+	}
+	return c.Loss.Since
 }
 
 // SharesMember reports whether any member in list has a known peer URL, or is in the db of a surviving

@@ -10,7 +10,7 @@ import (
 
 // count returns the loss that the other copies show. Its numbers are lower bounds.
 func (e *evidence) count(c *source) Loss {
-	l := Loss{Since: c.Loss.Since, SinceIsFileTime: c.Loss.SinceIsFileTime, Revisions: e.revisionsLost(c), OtherHistories: e.otherHistories(c)}
+	l := Loss{Since: e.lostSince(c), SinceIsFileTime: c.Loss.SinceIsFileTime, Revisions: e.revisionsLost(c), OtherHistories: e.otherHistories(c)}
 	l.Objects, l.Sample = e.objectsLost(c, l)
 	// A conflict is no longer reported once the cluster passes the revision of a copy that a restore left behind.
 	mayHaveSplit := e.conflicting || len(l.OtherHistories) > 0 || (c.Kind == FromCopy && history.RestoredByHand(e.v))

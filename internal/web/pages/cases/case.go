@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"mime"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -45,7 +46,7 @@ func (s *section) showCase(r *page.Request) (page.Response, error) {
 	}
 	status.Running = status.Running || job.Approved && job.Alive()
 	p.details = detailsOf(r, status)
-	if job.Failed && p.State() != page.OK && p.Report.Outcome != report.OutcomeRecovered && job.Ended.After(status.LastEntry().At) {
+	if job.Failed && !p.Superseded && p.State() != page.OK && p.Report.Outcome != report.OutcomeRecovered && job.Ended.After(status.LastEntry().At) {
 		p.JobErr = job.Err
 	}
 	return page.Response{Title: p.Title(), Template: "case.html", Data: p, Busy: status.Running}, nil
@@ -58,6 +59,14 @@ func (s *section) approvedJob(r *page.Request, name string) jobs.State {
 		return j.State()
 	}
 	return jobs.State{}
+}
+
+// State returns the color of the case. Unlike the list, the page knows what the whole incident has lost.
+func (p casePage) State() page.State {
+	if state := p.summary.State(); state != page.OK || p.Report.Incident == nil || p.Lost() == nil {
+		return state
+	}
+	return page.Warning
 }
 
 // Over reports whether the case has run, and is not running now.
@@ -79,10 +88,32 @@ func (p casePage) Headline() i18n.Text {
 		return i18n.Textf("This case was rolled back.")
 	case p.Rollback != "":
 		return i18n.Textf("A rollback of this case has begun, but has not finished.")
+	case p.Superseded:
+		return i18n.Textf("A later case has superseded this one.")
 	case p.Mirror != "" && p.Report.Outcome == report.OutcomeUnverified:
 		return i18n.Textf("All steps are done. The verdict is on the machine that ran them.")
 	}
 	return i18n.Verbatim(p.Report.Headline)
+}
+
+// Lost returns what the incident has lost so far, or nil if that is nothing.
+func (p casePage) Lost() *note {
+	continued := p.Report.Incident != nil && slices.Contains(p.Report.Incident.Cases, p.Report.SupersededBy)
+	if hasHappened := p.Over() || continued; !hasHappened || p.Plan == nil || p.Rollback != "" || p.Report.Loss == nil || p.Report.Loss.NoneKnown() {
+		return nil
+	}
+	return p.Loss()
+}
+
+// OtherCases names the other cases of the incident, and the one that has superseded this case.
+func (p casePage) OtherCases() (names []string) {
+	if p.Report.Incident != nil {
+		names = slices.Clone(p.Report.Incident.Cases)
+	}
+	if later := p.Report.SupersededBy; later != "" && !slices.Contains(names, later) {
+		names = append(names, later)
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == p.Name })
 }
 
 // Approval translates the note of an approval.
@@ -112,7 +143,7 @@ func (p casePage) nextSteps() []string {
 	stopped := p.Report.Outcome == report.OutcomeUnfinished || p.Report.Outcome == report.OutcomeStopped
 	blocks := p.blocks("next")
 	switch {
-	case p.Running || p.Rollback != "" || len(blocks) == 0:
+	case p.Running || p.Rollback != "" || p.Superseded || len(blocks) == 0:
 		return nil
 	case p.Mirror != "" && !stopped:
 		return nil
@@ -127,13 +158,16 @@ func downloadReport(r *page.Request) (page.Response, error) {
 	if err != nil {
 		return page.Response{}, err
 	}
-	for i := range c.Journal { // the pages redact the errors of steps too
-		e := &c.Journal[i]
-		e.Error, e.ErrorText = redacted(e.Error, e.ErrorText)
-		e.Note, e.NoteText = redacted(e.Note, e.NoteText)
+	related := report.Related(c.Dir)
+	for _, one := range append(related, c.Case) { // the pages redact the errors of steps too
+		for i := range one.Journal {
+			e := &one.Journal[i]
+			e.Error, e.ErrorText = redacted(e.Error, e.ErrorText)
+			e.Note, e.NoteText = redacted(e.Note, e.NoteText)
+		}
 	}
 	var html bytes.Buffer
-	err = report.Report(c.Case, report.Options{Lang: r.Lang}, report.FollowUps(c.Dir)...).HTML(&html)
+	err = report.Report(c.Case, report.Options{Lang: r.Lang}, related...).HTML(&html)
 	return page.Response{Serve: func(w http.ResponseWriter) {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": c.Name + ".html"}))

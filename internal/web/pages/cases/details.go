@@ -24,11 +24,13 @@ type details struct {
 }
 
 func detailsOf(r *page.Request, s cases.Status) details {
-	var followUps []casefile.Case
+	var related []casefile.Case
 	if s.Dir != "" {
-		followUps = report.FollowUps(s.Dir)
+		related = report.Related(s.Dir)
 	}
-	d := details{summary: summary{s}, Report: report.Report(s.Case, report.Options{Lang: r.Lang}, followUps...)}
+	d := details{Report: report.Report(s.Case, report.Options{Lang: r.Lang}, related...)}
+	s.Superseded = s.Superseded || d.Report.SupersededBy != "" && !s.Running // Merge has seen only this case
+	d.summary = summary{s}
 	var now time.Time
 	if s.Running {
 		now = r.Now
@@ -74,7 +76,7 @@ func markState(m report.Mark) page.State {
 func (d details) Loss() *note {
 	blocks, p := d.blocks("lost"), d.Plan
 	losesOtherData := p.MayLoseIndirectly() || p.Undoes != ""
-	if len(blocks) == 0 || losesOtherData && p.Loss.None() && !p.OverwritesFiles() {
+	if len(blocks) == 0 || losesOtherData && d.Report.Loss.None() && !p.OverwritesFiles() {
 		return nil
 	}
 	var lines []string
@@ -103,8 +105,8 @@ func (d details) Pods() *note {
 // Warnings returns the plan's warnings, except one that Loss includes.
 func (d details) Warnings() shortList[i18n.Text] {
 	loss := d.Loss()
-	return shorten(slices.DeleteFunc(slices.Clone(d.Plan.Warnings), func(w i18n.Text) bool {
-		return loss != nil && strings.Contains(loss.Text, w.In(d.Report.Lang))
+	return shorten(slices.DeleteFunc(append([]i18n.Text{report.DroppedRewind(*d.Plan)}, d.Plan.Warnings...), func(w i18n.Text) bool {
+		return w.IsZero() || loss != nil && strings.Contains(loss.Text, w.In(d.Report.Lang))
 	}))
 }
 

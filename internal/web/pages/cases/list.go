@@ -44,6 +44,21 @@ func (s *section) showList(r *page.Request) (page.Response, error) {
 // summary describes a case in a few words.
 type summary struct{ cases.Status }
 
+// LossInShort says what a recovery has lost, together with its earlier attempts. It is zero if no loss is known.
+func (s summary) LossInShort() i18n.Text {
+	if s.Err != nil || s.Rollback != "" {
+		return i18n.Text{}
+	}
+	loss, happened := report.LossSoFar(s.Case)
+	switch {
+	case !happened || loss.NoneKnown():
+		return i18n.Text{}
+	case !loss.Revisions.OK:
+		return i18n.Textf("Amount of data lost unknown")
+	}
+	return i18n.Textf("Lost at least %d {revision|revisions}", loss.Revisions.Value)
+}
+
 // Title says what the case is about.
 func (s summary) Title() i18n.Text {
 	p := s.Plan
@@ -100,14 +115,14 @@ func (s summary) State() page.State {
 	switch {
 	case s.Running:
 		return page.Running
-	case s.Err != nil || s.RolledBack:
+	case s.Err != nil || s.RolledBack || s.Superseded:
 		return page.Unknown
 	case s.Rollback != "":
 		return page.Warning
 	}
 	switch report.OutcomeOf(s.Case) {
 	case report.OutcomeRecovered:
-		if s.Plan.Task == "" && !s.Plan.Loss.NoneKnown() {
+		if !s.LossInShort().IsZero() {
 			return page.Warning
 		}
 		return page.OK
