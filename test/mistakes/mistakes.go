@@ -1,6 +1,9 @@
 // Package mistakes applies random operator mistakes to a supervised etcd cluster, and then
 // recovers it with only the commands that Salvor prints. The tests beside it use members
 // under systemd; the lab uses it with kubeadm and k3s.
+//
+// It also generates lives of a cluster: several outages in a row, in which Salvor is killed and the
+// operator tries something else. The package imports none of Salvor's code.
 package mistakes
 
 import (

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -19,7 +17,7 @@ const maxCommands = 3
 
 // recoverCluster runs the commands that Salvor prints, and checks the result against the ledger.
 func (t *trial) recoverCluster() {
-	available := t.ledger.available(t.site)
+	available := t.ledger.available(t.site.Shell)
 	next := t.diagnose()
 	for n := 0; next != ""; n++ {
 		if n == maxCommands {
@@ -49,26 +47,32 @@ func (t *trial) diagnose() (next string) {
 
 func (t *trial) diagnoseOnce() (next string, settled bool) {
 	out, stderr, code := t.site.Salvor("diagnose", "-o", "json")
-	var d struct {
-		Scenario diagnose.Scenario
-		Next     string
-		Findings []struct{ Code, Subject string }
-		Allowed  []action
-	}
+	var d diagnosis
 	if err := json.Unmarshal([]byte(out), &d); err != nil {
 		t.Fatalf("diagnose: exit %d: %v\n%s", code, err, stderr)
 	}
 	t.Logf("diagnosis: %s, next `%s`, %v", d.Scenario, d.Next, d.Findings)
-	if d.Scenario == diagnose.Healthy {
+	if d.Scenario == "healthy" {
 		return "", true
 	}
 	if d.Next == "" {
 		t.Fatal("the cluster is not healthy, and there is no next command")
 	}
-	return d.Next, !slices.Contains(d.Allowed, action{diagnose.ActWait})
+	return d.Next, !d.advisesWaiting()
+}
+
+// diagnosis is what the operator needs of `salvor diagnose -o json`.
+type diagnosis struct {
+	Scenario, Next string
+	Findings       []struct{ Code, Subject string }
+	Allowed        []action
 }
 
 type action struct{ Action string }
+
+func (d diagnosis) advisesWaiting() bool {
+	return slices.Contains(d.Allowed, action{"wait-for-reconnect"})
+}
 
 var (
 	hintedCommand = regexp.MustCompile("→ .*?`(salvor [^`]+)`")
@@ -79,11 +83,11 @@ var (
 // run runs a printed command and approves its plan. If it fails, run returns the command
 // that its error message suggests, unless that command is read-only.
 func (t *trial) run(command string) (hint string) {
-	args := strings.Fields(strings.Replace(command, "salvor case plan", "salvor recover", 1))[1:] // the same plan, with its approval
+	args := arguments(command)
 	if args[0] == "recover" || args[0] == "restore" {
 		args = append(args, "--accept-loss", "unknown")
 	}
-	before := t.ledger.available(t.site)
+	before := t.ledger.available(t.site.Shell)
 	out, stderr, code := t.site.Salvor(args...)
 	t.Logf("$ %s: exit %d\n%s%s", command, code, out, stderr)
 	if report := reportPath.FindString(out); code == 0 && report != "" {
@@ -96,9 +100,24 @@ func (t *trial) run(command string) (hint string) {
 	return ""
 }
 
+// arguments returns the arguments of a printed command. It replaces `case plan` with `recover`, which
+// is the same plan with its approval.
+func arguments(command string) []string {
+	return strings.Fields(strings.Replace(command, "salvor case plan", "salvor recover", 1))[1:]
+}
+
 // recoveryPlan is what the checks need of a case's plan.json.
 type recoveryPlan struct {
-	Loss selection.Loss
+	Loss loss
+}
+
+type loss struct {
+	Revisions struct {
+		OK    bool
+		Value int64
+	}
+	SeparateWrites int64 `json:"separate"`
+	Proven         bool
 }
 
 func (t *trial) readPlan(caseDir string) (p recoveryPlan) {
@@ -113,7 +132,7 @@ func (t *trial) readPlan(caseDir string) (p recoveryPlan) {
 }
 
 // checkLoss compares what a plan said about loss with the writes that were left before it ran.
-func (t *trial) checkLoss(l selection.Loss, before map[string]writes) {
+func (t *trial) checkLoss(l loss, before map[string]writes) {
 	existed := writes{}
 	for _, w := range before {
 		maps.Copy(existed, w)

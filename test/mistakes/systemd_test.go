@@ -37,11 +37,9 @@ func startUnits(t *testing.T) *units {
 	systemd.Journal(t)
 	t.Cleanup(u.logFailure)
 	u.reconfigure([]int{0, 1, 2})
-	for _, object := range []string{"Namespace namespaces/default", "Namespace namespaces/kube-system", "Service services/specs/default/kubernetes",
-		"ClusterRole clusterroles/cluster-admin", "ClusterRoleBinding clusterrolebindings/cluster-admin"} {
-		kind, key, _ := strings.Cut(object, " ")
+	for key, value := range mistakes.DefaultObjects() {
 		wait.Until(t, "the default Kubernetes objects to be written", func() error {
-			_, err := u.Shell(0, fmt.Sprintf(`etcdctl put /registry/%s '{"kind":%q,"apiVersion":"v1","metadata":{"name":%q,"uid":%[1]q}}'`, key, kind, filepath.Base(key)))
+			_, err := u.Shell(0, fmt.Sprintf("etcdctl put %s '%s'", key, value))
 			return err
 		})
 	}

@@ -1,0 +1,46 @@
+package mistakes_test
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/test/mistakes"
+)
+
+// TestIntegrationKnownLives replays shrunk lives in which Salvor once broke a rule.
+func TestIntegrationKnownLives(t *testing.T) {
+	t.Parallel()
+	for name, life := range map[string]mistakes.Life{
+		"stale-resume-loses-writes": {
+			{Do: "write"},
+			{Do: "lose data", Members: []int{0, 1}},
+			{Do: "recover", Flag: "printed", Kill: "done build-member", KillAfter: 2},
+			{Do: "follow"},
+			{Do: "write"},
+			{Do: "cut power"},
+			{Do: "resume", Which: 1},
+		},
+		"stale-rollback-loses-writes": {
+			{Do: "snapshot"},
+			{Do: "restore", Flag: "printed", RebuildOne: true, Kill: "done set-aside", Term: true},
+			{Do: "follow"},
+			{Do: "write"},
+			{Do: "rollback", Which: 1, Flag: "--yes"},
+		},
+		"second-attempt-misses-own-copy": {
+			{Do: "snapshot"},
+			{Do: "write"},
+			{Do: "lose data", Members: []int{0, 2}},
+			{Do: "recover", Flag: "printed", RebuildOne: true, Kill: "done set-aside@m1"},
+		},
+		"second-attempt-hides-loss": {
+			{Do: "snapshot"},
+			{Do: "write"},
+			{Do: "restore", Flag: "printed", Kill: "done put-in-place"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			checkLife(t, life)
+		})
+	}
+}
