@@ -83,27 +83,23 @@ func (l Listing) origins(home retention.Home) map[string]retention.Origin {
 	return retention.Origins(l.entries, l.logEnds(), home, l.listedAt)
 }
 
-// ClusterIDOf returns the ID of the etcd cluster that a backup was taken from, or "" if unknown.
-func (l Listing) ClusterIDOf(backupID string) string {
-	for _, e := range l.entries {
-		if e.Manifest.ID == backupID {
-			return e.Manifest.Cluster.ID
-		}
-	}
-	return ""
+// End is the revision of an etcd cluster's newest backup, and the last raft index that was shipped on that
+// backup's timeline.
+type End struct {
+	Revision int64
+	Index    uint64
 }
 
-// End returns the revision of an etcd cluster's newest backup, and the last raft index that was
-// shipped on that backup's timeline. Each is 0 if there is none.
-func (l Listing) End(clusterID string) (revision int64, index uint64) {
-	i := slices.IndexFunc(l.entries, func(e catalog.Entry) bool {
-		return e.Manifest.Cluster.ID == clusterID && !catalog.Misdated(e.Manifest.Created, l.listedAt)
-	})
-	if i < 0 {
-		return 0, 0
+// Ends returns the End of each etcd cluster, by cluster ID.
+func (l Listing) Ends() map[string]End {
+	ends := map[string]End{}
+	for _, e := range l.entries {
+		m := e.Manifest
+		if _, known := ends[m.Cluster.ID]; !known && !catalog.Misdated(m.Created, l.listedAt) {
+			ends[m.Cluster.ID] = End{m.Revision, l.Segments.Of(raftlog.Timeline(m.Log.Timeline)).Furthest().Last}
+		}
 	}
-	newest := l.entries[i].Manifest
-	return newest.Revision, l.Segments.Of(raftlog.Timeline(newest.Log.Timeline)).Furthest().Last
+	return ends
 }
 
 // ShippedRevisions reads the end of each of the cluster's timelines, also of one without a backup, and

@@ -67,7 +67,7 @@ func (c Candidate) NewerThanLog(t raftlog.Timeline, lastIndex uint64, end time.T
 
 // PruneLog deletes the segments that no recovery point within vault.log.keep needs, and returns their
 // number. If dry is set, it only counts them. The log after the last proven backup is kept whatever
-// its age. Nothing is deleted while a target is down, because it may hold a backup that needs them.
+// its age, and so is the end of a history that was left behind. Nothing is deleted while a target is down, because it may hold a backup that needs them.
 func (v *Vault) PruneLog(ctx context.Context, cluster string, now time.Time, dry bool) (dropped int, err error) {
 	backups, cat, err := v.Candidates(ctx, catalog.Cluster{}, now)
 	if err != nil || slices.ContainsFunc(cat.Targets, func(t vault.TargetState) bool { return t.Err != nil && !t.Properties.Absent }) {
@@ -90,6 +90,12 @@ func (v *Vault) PruneLog(ctx context.Context, cluster string, now time.Time, dry
 			ids[e.Manifest.ID] = true
 		}
 		maps.Copy(firstNeeded, firstNeededEntries(slices.DeleteFunc(slices.Clone(backups), func(c Candidate) bool { return !ids[c.ID] }), segments, cutoff))
+	}
+	for _, e := range retention.LeftBehind(entriesNamed(cat, cluster), now) {
+		t, index := raftlog.Timeline(e.Manifest.Log.Timeline), e.Manifest.Log.Index
+		if first, ok := firstNeeded[t]; !ok || index < first {
+			firstNeeded[t] = index
+		}
 	}
 	needed := func(one raftlog.Segment) bool {
 		first, ok := firstNeeded[one.Timeline]

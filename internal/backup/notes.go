@@ -101,6 +101,10 @@ func retentionText(code retention.Code, args map[string]string) i18n.Text {
 	switch code {
 	case retention.KeepLastWith:
 		return i18n.New("vault.last-with-resource", "has %s, which later backups lack", args["resource"])
+	case retention.KeepLeftBehind:
+		return i18n.New("vault.left-behind", "has writes that the cluster lost when it went back; see `salvor diagnose`")
+	case retention.KeepRecord:
+		return i18n.New("vault.records-left-behind", "records that the cluster went back")
 	case retention.KeepHeld:
 		return i18n.New("vault.held", "held by %s: %s", args["who"], args["why"])
 	case retention.KeepLocked:

@@ -19,6 +19,8 @@ type predecessors struct {
 	expected catalog.Manifest
 	// unchecked is true if the expected backup may be on a target that did not respond.
 	unchecked bool
+	// unlisted is true if no target responded.
+	unlisted bool
 }
 
 // findPredecessors lists the vault, and works out which cluster the new backup should be of.
@@ -27,6 +29,7 @@ func (j Job) findPredecessors(ctx context.Context) (p predecessors) {
 	var err error
 	if p.Listing, err = j.Vault.ListCluster(ctx, name); err != nil {
 		j.Say("cannot list the vault: %v", err)
+		p.unlisted = true
 	}
 	if j.NewCluster {
 		return p
@@ -64,6 +67,9 @@ func (p predecessors) history(cluster catalog.Cluster, now time.Time, accept boo
 	newTime, ends := now.UTC(), p.logEnds()
 	for _, e := range p.entries {
 		m := e.Manifest
+		if after := m.Order().Add(time.Millisecond); after.After(h.After) && after.After(p.listedAt) {
+			h.After = after
+		}
 		if m.Cluster == cluster {
 			h.Began = m.History.Began
 			if h.Began.IsZero() {

@@ -42,8 +42,11 @@ func TestHistoryBeginsAfterItsPredecessors(t *testing.T) {
 	if !first.Began.After(ahead) || !first.Accepted.After(ahead) {
 		t.Errorf("%+v is not after %s", first, ahead)
 	}
+	if !first.After.After(ahead) {
+		t.Errorf("the backup is ordered at %s, before its predecessor of %s", first.After, ahead)
+	}
 	p.entries = []catalog.Entry{{Manifest: catalog.Manifest{Cluster: restored, Created: now, History: first}}}
-	if next := p.history(restored, now, false); next != first {
+	if next := p.history(restored, now, false); !next.Began.Equal(first.Began) || !next.Accepted.Equal(first.Accepted) {
 		t.Errorf("the next backup has %+v, want %+v", next, first)
 	}
 }

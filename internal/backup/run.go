@@ -86,7 +86,7 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 	for _, s := range followersFirst(sources) {
 		var try attempt
 		res, err := j.withRoom(ctx, earlier, func() (vault.Result, error) {
-			try = attempt{Job: j, source: s, hosts: collected, discovery: description, earlier: earlier, facts: vault.Facts{Unchecked: earlier.unchecked, Comparison: comparison}}
+			try = attempt{Job: j, source: s, sources: sources, hosts: collected, discovery: description, earlier: earlier, facts: vault.Facts{Unchecked: earlier.unchecked, Comparison: comparison}}
 			return try.run(ctx)
 		})
 		if err == nil {
@@ -126,6 +126,7 @@ func isWorker(cfg cluster.Config, host string) bool {
 type attempt struct {
 	Job
 	source       source
+	sources      []source // all that could be used
 	hosts        []bundle.Host
 	discovery    []byte // API discovery data
 	earlier      predecessors
@@ -271,6 +272,7 @@ func (a *attempt) recordManifestFacts(ctx context.Context) {
 	f, s := &a.facts, a.source
 	f.Cluster, f.Source, f.Salvaged = a.cluster(), a.describeSource().String(), s.salvage
 	f.History = a.earlier.history(f.Cluster, a.Now(), a.NewCluster)
+	left := a.recordHistory(ctx)
 	f.Tools = map[string]string{"salvor": a.Version}
 	if r := a.streamed.Salvage; r != nil {
 		f.Revision, f.Highest = r.Revision, r.Revision
@@ -296,7 +298,9 @@ func (a *attempt) recordManifestFacts(ctx context.Context) {
 			latest = raftPosition{max(latest.index, m.Live.Value.Index), f.Revision}
 		}
 	}
-	if c := raftlog.ParseCurrent(a.data.Timeline); c.Timeline.Of(f.Cluster.ID) && a.earlier.continuesTimeline(c, latest, s.quorum) {
+	c := raftlog.ParseCurrent(a.data.Timeline)
+	hasLeftIt := slices.ContainsFunc(left, func(h cluster.LeftHistory) bool { return h.Timeline == string(c.Timeline) })
+	if c.Timeline.Of(f.Cluster.ID) && !hasLeftIt && a.earlier.continuesTimeline(c, latest, s.quorum) {
 		f.Log = catalog.LogPosition{Timeline: string(c.Timeline), Index: max(c.Start, s.live.AppliedIndex)}
 	}
 }

@@ -237,8 +237,8 @@ func TestIntegrationUnmountedTargetAndClockChange(t *testing.T) {
 }
 
 // TestIntegrationRevertedDisksStartNewTimeline reverts all disks. While the members are stopped, the
-// shipped log reveals that. Once started, they begin a new timeline under the old cluster ID, and
-// the old timeline is pruned when its retention ends.
+// shipped log reveals that. Once started, they begin a new timeline under the old cluster ID. Once
+// the loss is accepted, the old timeline is pruned when its retention ends.
 func TestIntegrationRevertedDisksStartNewTimeline(t *testing.T) {
 	s := newShippingFixture(newVaultFixture(t))
 	s.run(0)
@@ -269,6 +269,7 @@ func TestIntegrationRevertedDisksStartNewTimeline(t *testing.T) {
 		t.Fatalf("the new history continues timeline %s, want timeline 2", now)
 	}
 	s.waitIdle()
+	s.must(exit.OK, "backup", "--new-cluster")
 	end := s.put("history", "second, to its end")
 	s.waitCurrent()
 	s.kill(0)

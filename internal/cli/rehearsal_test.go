@@ -113,8 +113,9 @@ func TestIntegrationBackupAfterGoingBackLeavesTheTimeline(t *testing.T) {
 	if s.document(exit.OK, &made, "backup"); made.Manifest.Log.Timeline != "" {
 		t.Errorf("a backup of another history joined %+v", made.Manifest.Log)
 	}
-	s.must(exit.OK, "recover", "--yes").wantStderr(t, "nothing to recover")
 	s.wantRestoredRevision("newest@end", made.Manifest.Revision)
+	s.must(exit.OK, "backup", "--new-cluster")
+	s.must(exit.OK, "recover", "--yes").wantStderr(t, "nothing to recover")
 	s.loseAll()
 	s.must(exit.OK, "recover", "--accept-loss", "unknown")
 	s.connect()

@@ -135,3 +135,22 @@ func (c *Client) get(ctx context.Context, key string, opts ...clientv3.OpOption)
 	}
 	return r.Kvs[0].Value, true, nil
 }
+
+// HasKeyModifiedIn reports whether a key was last modified at a revision from first to last. It may list all keys.
+func (c *Client) HasKeyModifiedIn(ctx context.Context, first, last int64) (bool, error) {
+	for from := "\x00"; ; {
+		section, err := c.page(ctx, i18n.Textf("list keys"), from, "\x00", 0, sectionSize, clientv3.WithKeysOnly())
+		if err != nil {
+			return false, err
+		}
+		for _, kv := range section.Kvs {
+			if first <= kv.ModRevision && kv.ModRevision <= last {
+				return true, nil
+			}
+		}
+		if !section.More || len(section.Kvs) == 0 {
+			return false, nil
+		}
+		from = keyAfter(section)
+	}
+}

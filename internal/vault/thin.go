@@ -87,7 +87,8 @@ func (v *Vault) findSpare(ctx context.Context, t target.Target, cluster string, 
 		}
 	}
 	segments, err := (&raftlog.Store{Cluster: cluster, Prepared: v.checkPrepared}).List(ctx, t)
-	s.log = segments.Where(func(one raftlog.Segment) bool { return precedesAll(one, ranked.Anchors) })
+	bases := slices.Concat(ranked.Anchors, retention.LeftBehind(own, v.cfg.Now()))
+	s.log = segments.Where(func(one raftlog.Segment) bool { return precedesAll(one, bases) })
 	for _, one := range s.log {
 		s.logBytes += one.Size
 	}

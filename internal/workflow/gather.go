@@ -92,8 +92,8 @@ func (g *gathering) fetch(ctx context.Context, need needs.Need) error {
 		return g.prepareDowngrade(ctx)
 	case needs.WorkerSetup:
 		return g.askForSetups(ctx)
-	case needs.LiveRevision:
-		g.checkSetBack(ctx)
+	case needs.LeftBehind:
+		g.Facts.LeftBehind = g.vault.leftBehind(ctx, g.fleet, g.observation())
 	case needs.NewestBackup:
 		g.addNewestBackup(ctx)
 	case needs.AllBackups:

@@ -14,25 +14,7 @@ import (
 
 // addListing adds what the listing shows without further reads.
 func (g *gathering) addListing() {
-	l := g.vault
-	g.Facts.Identity = l.identity(g.choices.Case)
-	g.Vault = needs.Vault{Ends: map[string]needs.End{}, AcceptedID: l.ClusterIDOf(g.Facts.Identity.Value.Backup)}
-	for _, e := range l.Catalogue.Entries {
-		id := e.Manifest.Cluster.ID
-		if _, known := g.Vault.Ends[id]; !known {
-			revision, index := l.End(id)
-			g.Vault.Ends[id] = needs.End{Revision: revision, Index: index}
-		}
-	}
-}
-
-// checkSetBack asks the members again, because the vault may have been written after they were observed.
-func (g *gathering) checkSetBack(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, g.w.ObserveTimeout()/4)
-	defer cancel()
-	if _, _, live, err := backup.BestLiveMember(ctx, g.fleet); err == nil && g.MayBeSetBack(live) {
-		g.AddSetBack(live, g.vault.backupFacts(ctx, g.State).Value)
-	}
+	g.Facts.Identity, g.HasBackups = g.vault.identity(g.choices.Case), len(g.vault.Catalogue.Entries) > 0
 }
 
 func (g *gathering) addNewestBackup(ctx context.Context) {
@@ -46,7 +28,7 @@ func (g *gathering) addNewestBackup(ctx context.Context) {
 
 func (g *gathering) addAllBackups(ctx context.Context) {
 	// A serving cluster has been compared with this listing, and would be behind any later one.
-	if compared := g.Facts.Identity.Value.Revision > 0; !compared {
+	if compared := len(g.Facts.LeftBehind.Value) > 0; !compared {
 		g.relist(ctx, g.w.ObserveTimeout())
 	}
 	g.Facts.Backups, g.Facts.BackupsDown = g.vault.backupFacts(ctx, g.State), g.vault.Down
@@ -56,6 +38,7 @@ func (g *gathering) addAllBackups(ctx context.Context) {
 func (g *gathering) relist(ctx context.Context, limit time.Duration) {
 	if g.vault.timedOut {
 		g.replaceListing(listVault(ctx, g.w, g.vault.cfg, limit))
+		g.Tried = slices.DeleteFunc(g.Tried, func(n needs.Need) bool { return n.Kind == needs.LeftBehind })
 	}
 }
 
@@ -66,14 +49,14 @@ func (g *gathering) refreshListing(ctx context.Context) (advanced bool) {
 		return false
 	}
 	g.refreshed = true
-	l, ends := *g.vault, g.Vault.Ends
+	l := *g.vault
 	again := listVault(ctx, g.w, l.cfg, g.w.ObserveTimeout()/4)
 	if again.err != nil || slices.ContainsFunc(again.Down, func(t string) bool { return !slices.Contains(l.Down, t) }) {
 		again.close()
 		return false
 	}
 	g.replaceListing(again)
-	advanced = !maps.Equal(ends, g.Vault.Ends)
+	advanced = !maps.Equal(l.Ends(), g.vault.Ends())
 	if !advanced && slices.Equal(l.Down, again.Down) && len(l.Segments) == len(again.Segments) {
 		g.vault.logEnds = l.logEnds // finding them again would download the log
 		maps.DeleteFunc(g.vault.logEnds, func(_ logKey, found []cluster.BackupFacts) bool { return len(found) == 0 })

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/needs"
@@ -22,7 +23,7 @@ func TestVaultIsListedAgainAfterALongDownload(t *testing.T) {
 	g, end := &gathering{w: &Workflow{Timeout: 3 * time.Minute}, fleet: fleet}, cluster.VaultSource(pitr.Newest)
 	g.observe(t.Context())
 	defer g.vault.close()
-	g.vault.Catalogue.Entries, g.Vault.Ends = nil, nil // as if the backup arrived during the download
+	g.vault.Listing = backup.Listing{} // as if the backup arrived during the download
 	download := func(context.Context, cluster.Source) (cluster.StagedFile, error) {
 		g.Facts.At = g.Facts.At.Add(-time.Hour)
 		return cluster.StagedFile{Host: "h", Path: world.Snapshot()}, nil
@@ -32,8 +33,8 @@ func TestVaultIsListedAgainAfterALongDownload(t *testing.T) {
 		if err := g.stage(t.Context(), end, download); err != nil {
 			t.Fatal(err)
 		}
-		if len(g.Vault.Ends) != 1 || len(g.staged) != kept || len(g.Tried) != kept {
-			t.Errorf("got ends %v, staged %v and tried %v; want the backup and %d copies", g.Vault.Ends, g.staged, g.Tried, kept)
+		if len(g.vault.Ends()) != 1 || len(g.staged) != kept || len(g.Tried) != kept {
+			t.Errorf("got ends %v, staged %v and tried %v; want the backup and %d copies", g.vault.Ends(), g.staged, g.Tried, kept)
 		}
 	}
 }

@@ -16,7 +16,12 @@ func (w *Workflow) ObserveWithIdentity(ctx context.Context, f *rpc.Fleet) Observ
 	facts, listed := w.observeWithVault(ctx, f, observe.HashNone)
 	defer listed.close()
 	facts.Identity = listed.identity("")
-	return Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
+	seen := Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
+	if left := listed.leftBehind(ctx, f, seen); len(left.Value) > 0 {
+		seen.Facts.LeftBehind = left
+		seen.Diagnosis = diagnose.Diagnose(seen.Facts)
+	}
+	return seen
 }
 
 // ExpectedIdentity returns the identity that a cluster should have, according to its vault or an

@@ -99,9 +99,12 @@ func (l *listedVault) backupFacts(ctx context.Context, s needs.State) cluster.Kn
 	}
 	ctx, cancel := context.WithTimeout(ctx, l.w.ObserveTimeout())
 	defer cancel()
-	backups := factsOfBackups(all)
+	backups := withLeftBehind(factsOfBackups(all), all, s.Facts.LeftBehind.Value)
 	if contenders := backup.Contenders(all); len(contenders) > 0 {
 		return cluster.Is(append(l.contestedEnds(ctx, contenders), backups...))
+	}
+	if endsInLeftHistory(all, s.Facts.LeftBehind.Value) {
+		return cluster.Is(backups)
 	}
 	key := logKey{l.vault.Home.ClusterID, s.LogOwner(backups, l.vault.Home.ClusterID)}
 	end, known := l.logEnds[key]

@@ -33,6 +33,9 @@ type Facts struct {
 	// Identity is the cluster that the vault's backups or an earlier case belong to. It is absent
 	// if neither was queried, and empty if neither records one.
 	Identity Known[Identity] `json:"identity,omitzero"`
+	// LeftBehind lists the histories in the vault that the cluster has left without Salvor, and whose loss
+	// no operator has accepted. It is absent if the vault was not queried.
+	LeftBehind Known[[]LeftHistory] `json:"leftBehind,omitzero"`
 	// BackupsDown lists the vault targets that did not respond while others did.
 	BackupsDown []string `json:"backupsDown,omitempty"`
 	// RecordedRevision is the highest revision in the vault and in the earlier cases, in any history of
@@ -60,6 +63,8 @@ type HostFacts struct {
 	Copies []CopyFacts `json:"copies,omitempty"`
 	// BuiltClusters lists the IDs of the clusters that Salvor has built, according to the journals on this host.
 	BuiltClusters []ID `json:"built,omitempty"`
+	// RolledBackClusters lists those of them whose case was rolled back.
+	RolledBackClusters []ID `json:"rolledBack,omitempty"`
 	// BuiltRevision is the highest revision at which one of those clusters began.
 	BuiltRevision int64 `json:"builtRevision,omitempty"`
 	// Cases has the latest recoveries and repairs that are mirrored on this host.

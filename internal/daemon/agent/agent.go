@@ -67,6 +67,8 @@ type Config struct {
 	Stagger time.Duration
 	// Notify sends an alert or its resolution. It may be nil.
 	Notify func(ctx context.Context, e notify.Event) error
+	// Watched is true if a watcher sends the alerts for findings.
+	Watched bool
 	// ReadAlerts and WriteAlerts access the alert state that a cluster's agents share. If they are nil
 	// or fail, each agent relies on its own state.
 	ReadAlerts  func(ctx context.Context) (AlertState, error)

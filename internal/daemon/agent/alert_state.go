@@ -20,6 +20,8 @@ type AlertState struct {
 	Space   map[string]TargetAlert `json:"space,omitempty"`
 	// Diverged is true while the members' data differs.
 	Diverged bool `json:"diverged,omitempty"`
+	// LeftBehind is true while the cluster has left a history behind.
+	LeftBehind bool `json:"leftBehind,omitempty"`
 }
 
 // sharedAlerts reads the shared alert state. If ok is false, the agent relies on its own state,

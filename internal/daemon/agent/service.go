@@ -60,6 +60,7 @@ func run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Option
 	if conf.Rank < 0 {
 		conf.Rank = max(0, slices.IndexFunc(cfg.Hosts, isLocal))
 	}
+	conf.Watched = cfg.Watch.Every > 0
 	conf.ReadAlerts, conf.WriteAlerts = readAlertState(localConfig(cfg)), writeAlertState(localConfig(cfg))
 	if work.alerts.Post != nil {
 		work.alerts.Post = countFailures(work.alerts.Post, exporter)

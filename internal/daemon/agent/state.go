@@ -26,6 +26,8 @@ type SavedState struct {
 	Unshared    bool      `json:"alone,omitempty"` // that alert could not be recorded in the shared state
 	// Diverged is like AlertState.Diverged, for an alert that could not be recorded there.
 	Diverged bool `json:"diverged,omitempty"`
+	// LeftBehind is like AlertState.LeftBehind.
+	LeftBehind bool `json:"leftBehind,omitempty"`
 	// Targets holds the targets that lack the newest backup, by name. The map is replaced, never
 	// modified.
 	Targets map[string]TargetAlert `json:"targets,omitempty"`

@@ -47,6 +47,7 @@ type watcher struct {
 	// unconfirmed holds the findings from file that no check has seen since the agent started. They are
 	// not repeated, because another agent may have resolved them while this one was down.
 	unconfirmed map[string]rules.Finding
+	history     historyCheck
 }
 
 // slowInterval is how often certificates and the vault are checked.
@@ -93,6 +94,7 @@ func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet, publishStatus func(
 		seen.Facts = fleet.Observe(ctx, time.Now(), workflow.DefaultTimeout, observe.HashNone)
 		seen.Facts.Identity = identity
 		seen.Diagnosis = diagnose.Diagnose(seen.Facts)
+		x.checkHistory(ctx, fleet, &seen)
 		x.recordLastGood(ctx, seen)
 		if time.Since(lastSlowCheck) > slowInterval {
 			certificates, lastSlowCheck = metrics.Certificates(fleet.Certificates(ctx, workflow.DefaultTimeout)), time.Now()
@@ -133,7 +135,7 @@ func (x *watcher) updateAlerts(ctx context.Context, d diagnose.Diagnosis) {
 		seenTwice, alreadySent := x.previous[key].Code != "", x.ongoing[key].Code != ""
 		if isNotifier && seenTwice && (!alreadySent || x.mustRepeat()) {
 			f.Severity = cmp.Or(x.alerted[key].Severity, f.Severity) // the resolution is matched by severity
-			x.send(ctx, "finding", key, f, f.Text)
+			x.send(ctx, "finding", key, f, x.history.alertText(f))
 		}
 	}
 	for key, f := range x.alerted {
@@ -141,13 +143,13 @@ func (x *watcher) updateAlerts(ctx context.Context, d diagnose.Diagnosis) {
 			continue // it has not been absent twice
 		}
 		delete(x.ongoing, key)
-		if d.Judged(f.Code) {
+		if vaultUnread := isAboutHistory(f) && !x.history.left.OK; d.Judged(f.Code) && !vaultUnread {
 			x.send(ctx, "finding-recovery", key, f, i18n.New("verify.over", "Recovered: %s.", key))
 		}
 	}
 	for key, f := range x.alerted {
 		if x.mustRepeat() && !x.attempted[key] && x.unconfirmed[key].Code == "" { // it is not known to be resolved, so it must not expire
-			x.send(ctx, "finding", key, f, f.Text)
+			x.send(ctx, "finding", key, f, x.history.alertText(f))
 		}
 	}
 	x.previous = current

@@ -61,6 +61,7 @@ func (a *Agent) backUpAndReport(ctx context.Context, due time.Time, lease Lease)
 	if outcome.Backup != "" && ctx.Err() == nil {
 		a.updateTargets(ctx, outcome)
 		a.updateDivergence(ctx, outcome.Manifest)
+		a.updateLeftBehind(ctx, outcome.Manifest)
 	}
 	if ctx.Err() == nil {
 		a.updateSpace(ctx, outcome.Short)

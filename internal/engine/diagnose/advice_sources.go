@@ -41,6 +41,11 @@ func choiceAdvice(v view.Cluster, d Diagnosis, best selection.Candidate) []Advic
 	}
 	out := []Advice{{ActChoose, text}}
 	for _, c := range rivals[:min(len(rivals), maxRivals)] {
+		if selection.IsLeftBehind(v.Facts, best) && v.QuorumServing && !c.Stored() {
+			out = append(out, Advice{ActChoose, i18n.New("allow.choose-source.accept",
+				"Or run `%s` to keep the data being served, and accept the loss.", v.Facts.Config.AcceptCommand())})
+			continue
+		}
 		if c.Kind == selection.FromQuorum || c.Kind == selection.FromDisks { // in a conflict, only a rebuild is certain to work
 			c.Kind, c.ID = selection.FromSurvivor, "survivor:"+c.Member
 		}

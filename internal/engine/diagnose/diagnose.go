@@ -101,6 +101,9 @@ func failedObservations(v view.Cluster, findings []rules.Finding) []i18n.Text {
 	if v.VaultUnreadable() {
 		out = append(out, i18n.New("unknown.vault", "the contents of the vault (%s)", v.Facts.Backups.Explain()))
 	}
+	if left := v.Facts.LeftBehind; left.Why != "" {
+		out = append(out, i18n.New("unknown.history", "whether the cluster has all the writes that are in the vault (%s)", left.Explain()))
+	}
 	for _, t := range v.Facts.BackupsDown {
 		out = append(out, i18n.New("unknown.target", "the contents of the vault target %s (it did not respond)", t))
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
@@ -53,9 +52,6 @@ func RebuildCommand(f cluster.Facts, d Diagnosis) string {
 	}
 	return "salvor diagnose --verbose"
 }
-
-// RestoredByHand reports whether the members' WALs begin with a restore that Salvor did not do.
-func RestoredByHand(f cluster.Facts) bool { return history.RestoredByHand(newView(f)) }
 
 // QuorumNeeds reports whether a serving cluster may lose its quorum when a member stops.
 // A voter that could not be reached, or is not in salvor.yaml, counts as not serving.

@@ -19,6 +19,9 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 	if i := slices.IndexFunc(d.Findings, func(f rules.Finding) bool { return f.Code == rules.ClusterReplaced }); i >= 0 {
 		return d.Findings[i].Text
 	}
+	if left := selection.LeftBehind(v); len(left) > 0 {
+		return left[0].Text()
+	}
 	if f, ok := d.deletedFiles(); ok {
 		return f.Text
 	}

@@ -32,8 +32,8 @@ const (
 	EarlierSetup Kind = "earlier-setup"
 	// WorkerSetup finds what a downgrade changes on the workers that were added since.
 	WorkerSetup Kind = "worker-setup"
-	// LiveRevision asks a serving cluster for its revision again, because the vault seems to be ahead.
-	LiveRevision Kind = "live-revision"
+	// LeftBehind finds the histories in the vault that the cluster has left without Salvor.
+	LeftBehind Kind = "left-behind"
 	// NewestBackup adds only the vault's newest data, to compare the data dirs with.
 	NewestBackup Kind = "newest-backup"
 	// AllBackups adds every backup in the vault as a candidate.
@@ -92,7 +92,6 @@ type State struct {
 	Downgrade bool
 
 	Facts     cluster.Facts
-	Vault     Vault
 	Diagnosis diagnose.Diagnosis
 	// Plan is the plan for these facts. It is zero if there is none.
 	Plan plan.Plan
@@ -101,6 +100,8 @@ type State struct {
 	Rechecks, OnlyData bool
 	// Continues is true if the recovery finishes an interrupted case, and so needs no plan.
 	Continues bool
+	// HasBackups is true if the listing of the vault shows any.
+	HasBackups bool
 	// Waited is how often Evidence was fetched.
 	Waited int
 	// Tried lists the needs that were fetched, successfully or not.
@@ -115,12 +116,12 @@ func Next(s State) (Need, bool) {
 	var checks []func() Need
 	switch s.Goal {
 	case ForDiagnosis:
-		checks = []func() Need{s.backups, s.unfinishedCase, s.bucket, s.comparison, s.suspects}
+		checks = []func() Need{s.leftBehind, s.backups, s.unfinishedCase, s.bucket, s.comparison, s.suspects}
 		if s.OnlyData {
-			checks = []func() Need{s.backups}
+			checks = []func() Need{s.leftBehind, s.backups}
 		}
 	case ForRecovery:
-		checks = []func() Need{s.earlierSetup, s.backupsForCase, s.unfinishedCase, s.outageWorkers, s.evidence, s.backups, s.bucket, s.comparison, s.sourceOnHost, s.plainSource, s.apiServers, s.workers, s.workerSetup,
+		checks = []func() Need{s.leftBehind, s.earlierSetup, s.backupsForCase, s.unfinishedCase, s.outageWorkers, s.evidence, s.backups, s.bucket, s.comparison, s.sourceOnHost, s.plainSource, s.apiServers, s.workers, s.workerSetup,
 			s.recordedRevision, s.quarantine, s.suspects, s.deletedObjects}
 	case ForPlan:
 		checks = []func() Need{s.recordedRevision, s.quarantine}
@@ -139,7 +140,7 @@ func (s *State) Observed(f cluster.Facts) {
 	f.WorkersSought = s.Facts.WorkersSought
 	s.Facts = f
 	s.Tried = slices.DeleteFunc(slices.Clone(s.Tried), func(n Need) bool {
-		return slices.Contains([]Kind{LiveRevision, NewestBackup, AllBackups, UnfinishedCase, Bucket, Comparison, RecordedRevision, Evidence, Suspects}, n.Kind)
+		return slices.Contains([]Kind{LeftBehind, NewestBackup, AllBackups, UnfinishedCase, Bucket, Comparison, RecordedRevision, Evidence, Suspects}, n.Kind)
 	})
 }
 

@@ -10,8 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-const bump = cluster.RevisionBump
-
 func allLost() *stories.World { return stories.Serving().Gone("m1", "m2", "m3") }
 func stopped() *stories.World { return stories.Serving().Dead("m1", "m2", "m3") }
 
@@ -34,10 +32,9 @@ func drain(s *State) (kinds []Kind) {
 
 func TestNext(t *testing.T) {
 	recovery := func(source string) State { return State{Goal: ForRecovery, Source: cluster.ParseSource(source)} }
-	vaultAt := func(revision int64, index uint64) State {
-		id := stories.Serving().Member("m1").Live.Value.ClusterID.String()
-		return State{Vault: Vault{Ends: map[string]End{id: {revision, index}}}}
-	}
+	wentBack := stories.Serving()
+	wentBack.Facts.LeftBehind = cluster.Is([]cluster.LeftHistory{{Backup: "b", Revision: 70}})
+	wentBack.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Revision: 70, OnlineTargets: []string{"disk"}}})
 	backedUp, zipped := allLost(), allLost().Snapshot(70)
 	backedUp.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Revision: 70, OnlineTargets: []string{"disk"}}})
 	zipped.Facts.Hosts[0].Snapshots[0].Packed = "gzip + tar"
@@ -49,9 +46,9 @@ func TestNext(t *testing.T) {
 		state State
 		want  []Kind
 	}{
-		"healthy":                    {stories.Serving(), vaultAt(90, 101), nil},
-		"a backup is ahead":          {stories.Serving(), vaultAt(91, 0), []Kind{LiveRevision}},
-		"the log is ahead":           {stories.Serving(), vaultAt(80, 102), []Kind{LiveRevision}},
+		"healthy":                    {stories.Serving(), State{}, nil},
+		"healthy, with backups":      {stories.Serving(), State{HasBackups: true}, []Kind{LeftBehind}},
+		"went back":                  {wentBack, recovery(""), []Kind{AllBackups, Comparison}},
 		"healthy, with a source":     {stories.Serving(), recovery("vault:b"), []Kind{SourceExists}},
 		"a restore":                  {stories.Serving(), State{Goal: ForRecovery, Source: cluster.VaultSource("b"), Rewind: true}, []Kind{Copy}},
 		"stopped":                    {stopped(), recovery(""), []Kind{NewestBackup}},
@@ -109,34 +106,6 @@ func TestAddNewest(t *testing.T) {
 		omitted := s.AddNewest(cluster.Is(backupOf(s, c.backup)), c.down)
 		if added := s.Facts.Backups.OK || len(s.Facts.BackupsDown) > 0; added != c.added || omitted != c.omitted {
 			t.Errorf("%s: added %t and omitted %t, want %t and %t", name, added, omitted, c.added, c.omitted)
-		}
-	}
-}
-
-func TestOnlyATrustedNewerBackupShowsASetBack(t *testing.T) {
-	for _, b := range []cluster.BackupFacts{{Revision: 90}, {Revision: 91}, {Revision: 92, Untrusted: true}} {
-		s := stateOf(stories.Serving(), State{})
-		s.AddSetBack(s.observedPosition(), backupOf(s, b))
-		if got, want := slices.Contains(drain(&s), AllBackups), b.Revision == 91; got != want {
-			t.Errorf("revision %d: all backups are needed: %t, want %t", b.Revision, got, want)
-		}
-	}
-}
-
-// Salvor has rebuilt a cluster under a new etcd cluster ID, and it now runs under the old ID again.
-func TestPredecessorAfterARebuild(t *testing.T) {
-	const old, rebuilt = cluster.ID(0xa), cluster.ID(0xb)
-	s := State{Vault: Vault{AcceptedID: rebuilt.String(), Ends: map[string]End{rebuilt.String(): {Revision: bump + 130}, old.String(): {Revision: 80}}}}
-	s.Facts.Hosts = []cluster.HostFacts{{BuiltClusters: []cluster.ID{rebuilt}}}
-	for name, c := range map[string]struct {
-		revision int64
-		want     cluster.ID
-	}{
-		"the rebuild was rolled back":           {90, old},
-		"a later snapshot was restored by hand": {bump + 100, rebuilt},
-	} {
-		if got := s.predecessorOf(cluster.LiveMember{ClusterID: old, Revision: c.revision}); got != c.want.String() {
-			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 }

@@ -14,7 +14,9 @@ import (
 func (s State) wantedSource() (cluster.Source, selection.Candidate) {
 	if s.Source.Kind == "" {
 		c, _ := s.Diagnosis.Chosen()
-		if c.NeedsName && c.Kind != selection.FromVault { // only a fetched backup can be compared with its rivals
+		// Only a fetched backup can be compared with its rivals. One that was left behind is known to differ.
+		isWorthFetching := c.Kind == selection.FromVault && !selection.IsLeftBehind(s.Facts, c)
+		if c.NeedsName && !isWorthFetching {
 			c = selection.Candidate{}
 		}
 		return cluster.ParseSource(c.ID), c

@@ -9,19 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// Vault is what the listing of the vault shows without reading the shipped log.
-type Vault struct {
-	// Ends has the newest data of each etcd cluster, by cluster ID.
-	Ends map[string]End
-	// AcceptedID is the etcd cluster ID in the backup that the expected identity is from.
-	AcceptedID string
-}
-
-// End is the revision of a cluster's newest backup, and the last raft index that was shipped after it.
-type End struct {
-	Revision int64
-	Index    uint64
-}
+func (s State) leftBehind() Need { return needIf(s.HasBackups, LeftBehind) }
 
 // backups returns how much of the vault the diagnosis must see. Reading the shipped log takes time, so
 // a cluster that has its data is compared only with the newest.
@@ -31,12 +19,11 @@ func (s State) backups() Need {
 		return Need{}
 	}
 	chosen, _ := s.Diagnosis.Chosen()
-	setBack := s.Facts.Identity.Value.Revision > 0
 	switch {
-	case s.lacksData() || setBack || chosen.Kind == selection.FromPages:
+	case s.lacksData() || len(s.Facts.LeftBehind.Value) > 0 || chosen.Kind == selection.FromPages:
 		return Need{Kind: AllBackups}
 	case s.Diagnosis.HasQuorum():
-		return needIf(s.MayBeSetBack(s.observedPosition()), LiveRevision)
+		return Need{}
 	}
 	return needIf(s.bestCandidate().ID != "" || s.Diagnosis.Scenario == diagnose.Rewound, NewestBackup)
 }

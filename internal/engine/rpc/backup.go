@@ -3,12 +3,14 @@ package rpc
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -23,6 +25,8 @@ const (
 	methodHash     = "backup.hash"
 	methodBundle   = "backup.bundle"
 	methodData     = "backup.data"
+	methodTrace    = "backup.trace"
+	methodBuilds   = "backup.builds"
 	methodDescribe = "backup.api"
 
 	snapshotSource = "snapshot"
@@ -124,6 +128,38 @@ func (h *Host) Data(ctx context.Context, cfg cluster.Config, member string, all 
 
 func serveData(ctx context.Context, p dataParams, _ func(transport.Progress)) (any, error) {
 	return collect.Data(ctx, p.Config, p.Member, p.All)
+}
+
+type traceParams struct {
+	request
+	Member string `json:"member"`
+	collect.TraceRequest
+}
+
+// TraceHistory compares a serving member with a point in a history.
+func (h *Host) TraceHistory(ctx context.Context, cfg cluster.Config, member string, q collect.TraceRequest) (collect.Trace, error) {
+	return ask[collect.Trace](ctx, h, methodTrace, traceParams{h.request(cfg), member, q})
+}
+
+func serveTrace(ctx context.Context, p traceParams, _ func(transport.Progress)) (any, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	return collect.TraceHistory(ctx, p.Config, p.Member, p.TraceRequest)
+}
+
+// Builds returns the etcd clusters that Salvor has built, according to the journals on the host.
+func (h *Host) Builds(ctx context.Context, cfg cluster.Config) (cluster.Builds, error) {
+	return ask[cluster.Builds](ctx, h, methodBuilds, h.request(cfg))
+}
+
+func serveBuilds(_ context.Context, q request, _ func(transport.Progress)) (any, error) {
+	return local.Builds(q.Config, q.Host), nil
+}
+
+// IsUnknownMethod reports whether a call failed because the host runs an older version.
+func IsUnknownMethod(err error) bool {
+	remote, ok := errors.AsType[*transport.RemoteError](err)
+	return ok && remote.Code == transport.CodeUnknownMethod
 }
 
 type sourceParams struct {

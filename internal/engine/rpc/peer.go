@@ -58,7 +58,7 @@ func ForPeers(all transport.Methods, runMethod string, cfg cluster.Config, me st
 func AgentMethods(version string, current func() cluster.Config) transport.Methods {
 	all, allowed := Methods(version), transport.Methods{}
 	for _, name := range []string{methodObserve, methodChanges, methodProbe, methodCertificates, methodValidity,
-		methodMembers, methodDisks, methodHash, methodBundle, methodData, methodDescribe, methodOpenQuarantine, methodStorage} {
+		methodMembers, methodDisks, methodHash, methodBundle, methodData, methodTrace, methodBuilds, methodDescribe, methodOpenQuarantine, methodStorage} {
 		allowed[name] = func(ctx context.Context, raw json.RawMessage, progress func(transport.Progress)) (any, error) {
 			raw, err := agentRequest(raw, current())
 			if err != nil {

@@ -45,6 +45,8 @@ func Methods(version string) transport.Methods {
 		methodHash:            method(serveHash),
 		methodBundle:          method(serveBundle),
 		methodData:            method(serveData),
+		methodTrace:           method(serveTrace),
+		methodBuilds:          method(serveBuilds),
 		methodDescribe:        method(serveDescribe),
 		methodFetched:         method(serveFetched),
 		methodCompareFiles:    method(serveCompareFiles),

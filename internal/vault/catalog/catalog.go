@@ -76,6 +76,36 @@ type History struct {
 	Began time.Time `json:"began,omitzero"`
 	// Accepted is when `salvor backup --new-cluster` last ran on it.
 	Accepted time.Time `json:"accepted,omitzero"`
+	// LeftBehind lists the histories that the cluster has left without Salvor, and whose loss no operator has accepted.
+	LeftBehind []cluster.LeftHistory `json:"left_behind,omitempty"`
+	// Uncompared is true if the cluster could not be compared with the vault, so that LeftBehind is unknown.
+	Uncompared bool `json:"uncompared,omitempty"`
+	// Entry is a raft entry that the cluster had applied when the backup was taken. It is not inherited.
+	Entry RaftEntry `json:"entry,omitzero"`
+	// After is present if the clock was behind an earlier backup's. It is a time just after that backup.
+	After time.Time `json:"after,omitzero"`
+}
+
+// RaftEntry identifies a committed raft entry.
+type RaftEntry struct {
+	Index uint64 `json:"index"`
+	// Sum is its digest, which differs between histories. It is absent if the WAL could not be read.
+	Sum string `json:"sum,omitempty"`
+}
+
+// Order returns a time that sorts backups in the order in which they were taken, even if a clock was set back.
+func (m Manifest) Order() time.Time {
+	if m.History.After.After(m.Created) {
+		return m.History.After
+	}
+	return m.Created
+}
+
+// Compared reports whether History.LeftBehind is known. That takes a quorum, unless an operator has accepted
+// the cluster with this backup.
+func (m Manifest) Compared() bool {
+	accepts := !m.History.Accepted.Before(m.Order())
+	return !m.History.Uncompared && (m.TookWrites() || accepts)
 }
 
 // OtherCluster is the code of the note that marks a backup as coming from a different cluster than

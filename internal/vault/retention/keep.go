@@ -43,6 +43,8 @@ const (
 	KeepLocked     Code = "locked"
 	KeepLastProven Code = "last-proven"
 	KeepLastWith   Code = "last-with-resource"
+	KeepLeftBehind Code = "left-behind"
+	KeepRecord     Code = "records-left-behind"
 	KeepUnproven   Code = "newer-than-last-proven"
 	KeepNoProven   Code = "none-is-proven"
 	KeepFuture     Code = "made-in-the-future" // a clock was wrong
@@ -68,7 +70,7 @@ type Decision struct {
 // Keep applies the policy to a vault's backups, separately for each of its Groups. Regardless of
 // the policy, it keeps held and locked backups, the last proven backup that is recoverable, and
 // every backup newer than that one by time or revision. If none is proven, it keeps all. If the last
-// proven backup lacks a resource, it also keeps the last ones that have it.
+// proven backup lacks a resource, it also keeps the last ones that have it. It also keeps what LeftBehind returns.
 func Keep(all []catalog.Entry, p Policy, now time.Time) Decision {
 	sorted := newestFirst(all)
 	reasons := map[string][]catalog.Note{}
@@ -76,6 +78,7 @@ func Keep(all []catalog.Entry, p Policy, now time.Time) Decision {
 		addSafetyReasons(entries, p, now, reasons)
 		addTierReasons(entries, p, now, reasons)
 	}
+	addLeftBehindReasons(sorted, now, reasons)
 	d := Decision{Keep: []Verdict{}, Drop: []Verdict{}}
 	for _, e := range sorted {
 		v := Verdict{Backup: e.Manifest.ID, Reasons: reasons[e.Manifest.ID]}

@@ -58,7 +58,7 @@ func Thin(all []catalog.Entry, target string, p Policy, now time.Time) (t Thinni
 
 // outranksSpace reports whether a reason to keep a backup holds even on a full target.
 func outranksSpace(reason catalog.Note) bool {
-	return slices.Contains([]Code{KeepHeld, KeepLocked, KeepLastProven, KeepLastWith}, Code(reason.Code))
+	return slices.Contains([]Code{KeepHeld, KeepLocked, KeepLastProven, KeepLastWith, KeepLeftBehind, KeepRecord}, Code(reason.Code))
 }
 
 func withCopy(all []catalog.Entry, target string, state catalog.CopyState) []catalog.Entry {

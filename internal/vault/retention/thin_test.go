@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/retention"
 )
@@ -28,8 +29,14 @@ func TestThin(t *testing.T) {
 		"proven elsewhere":     {func(e []catalog.Entry) { e[0].Copies[0].Target, e[1].Proofs = "s3", nil }, "2: 5 4 3 6"},
 		"damaged":              {func(e []catalog.Entry) { e[0].Copies[0].State = catalog.Damaged }, "1: 5 4 3 2 6"},
 		"set back":             {func(e []catalog.Entry) { e[3].Manifest.Revision = 101 }, "0: 5 4 2 1 6"},
-		"idle":                 {func(e []catalog.Entry) { e[3].Manifest.Revision = 100 }, "0: 5 4 3 2 1 6"},
-		"replaced":             {func(e []catalog.Entry) { e[0].Manifest.Cluster.KubeSystemUID = "new" }, "0 1: 5 4 3 2 6"},
+		"left behind": {func(e []catalog.Entry) {
+			e[0].Manifest.History.LeftBehind = []cluster.LeftHistory{{Backup: e[3].Manifest.ID}}
+		}, "0: 5 4 2 1 6"},
+		"its loss was accepted": {func(e []catalog.Entry) {
+			e[1].Manifest.History.LeftBehind = []cluster.LeftHistory{{Backup: e[3].Manifest.ID}}
+		}, "0: 5 4 3 2 1 6"},
+		"idle":     {func(e []catalog.Entry) { e[3].Manifest.Revision = 100 }, "0: 5 4 3 2 1 6"},
+		"replaced": {func(e []catalog.Entry) { e[0].Manifest.Cluster.KubeSystemUID = "new" }, "0 1: 5 4 3 2 6"},
 		"close neighbors go first": {func(e []catalog.Entry) {
 			for i, hours := range []time.Duration{40, 41, 100} {
 				e[4+i].Manifest.Created = now.Add(-hours * time.Hour)

@@ -3,8 +3,11 @@ package history
 import (
 	"context"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -39,4 +42,11 @@ func Rewound(ctx context.Context, dir casefile.Directory, o objects.Options, q Q
 	r := reading{sources: []Source{{Kind: Rewind, Name: replaced.String(), From: restored.Info().At, To: newer.Info().At}}}
 	err = r.compare(ctx, restored, newer, "kubeadm")
 	return r.list(q), err
+}
+
+// RecoveredLeftBehind reports whether a case has restored a history that the cluster had left behind. The
+// data that it replaced is then no continuation of the restored data.
+func RecoveredLeftBehind(dir casefile.Directory, p plan.Plan) bool {
+	var f cluster.Facts
+	return dir.Read(casefile.FactsFile, &f) == nil && selection.IsLeftBehind(f, p.Source)
 }

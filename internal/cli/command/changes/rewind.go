@@ -51,6 +51,9 @@ func ShowRewound(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, r
 	if wentBack := r.Plan.Rewinds() || r.Plan.Downgrade != nil; !wentBack || r.Verdict == nil || sess.UI.Format != "text" {
 		return
 	}
+	if history.RecoveredLeftBehind(r.CaseDir, r.Plan) {
+		return // the recovered writes would be listed as changes that were taken away
+	}
 	ctx, cancel := context.WithTimeout(ctx, rewoundTimeout)
 	defer cancel()
 	ui, flags := sess.UI, selection{rewind: r.CaseDir.Dir}.undoFlags(sess, history.List{})

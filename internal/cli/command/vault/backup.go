@@ -56,7 +56,7 @@ A resource that cannot be read counts as missing.`,
 		Args: cobra.NoArgs,
 	}
 	c.Flags().BoolVar(&o.prove, "prove", false, "require the test restore; --prove=false skips it (default: test if the private key is at hand)")
-	c.Flags().BoolVar(&o.newCluster, "new-cluster", false, "the cluster was rebuilt or moved on purpose: from now on, recover this one and not the one backed up before")
+	c.Flags().BoolVar(&o.newCluster, "new-cluster", false, "the cluster was rebuilt, moved or set back on purpose: from now on, recover this one and not the one backed up before")
 	o.vault.AddIdentity(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return o.vault.WithVault(c.Context(), sess, backup.Options{Encrypt: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {

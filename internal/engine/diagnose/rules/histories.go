@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // Finding codes for data with two histories.
@@ -54,7 +55,7 @@ func findRewound(v view.Cluster) []occurrence {
 	if own < 0 {
 		return nil
 	}
-	s := occurrence{subject: "etcd"} // the first piece of evidence supplies its args
+	s := leftHistories(v, own) // the first piece of evidence supplies its args
 	note := func(r int64, who string) {
 		s.evidence = append(s.evidence, i18n.Textf("%s has seen revision %d, but cluster %s has only reached %d", who, r, v.Lineage.Value, own))
 		if len(s.args) == 0 {
@@ -100,6 +101,30 @@ func findRewound(v view.Cluster) []occurrence {
 		return nil
 	}
 	return []occurrence{s}
+}
+
+// leftHistories returns the evidence from the histories in the vault that the cluster has left behind.
+func leftHistories(v view.Cluster, own int64) occurrence {
+	s := occurrence{subject: "etcd"}
+	for _, h := range selection.LeftBehind(v) {
+		if !hasComparableRevision(own, h) {
+			continue
+		}
+		s.evidence = append(s.evidence, leftBehindEvidence(h))
+		if len(s.args) == 0 {
+			s.args = []any{v.Lineage.Value, own, h.Source().String(), i18n.Textf("other writes, up to revision %d", h.Revision)}
+		}
+	}
+	return s
+}
+
+// hasComparableRevision reports whether the cluster's revision is known, and was not bumped since it left a history.
+func hasComparableRevision(own int64, h cluster.LeftHistory) bool {
+	return own >= 0 && !cluster.OneBumpBehind(own, h.Revision)
+}
+
+func leftBehindEvidence(h cluster.LeftHistory) i18n.Text {
+	return i18n.Textf("the cluster does not continue the history of %s, and no case of Salvor explains that", h.Source().String())
 }
 
 // findOtherHistory finds stopped or stuck members that have committed entries which the serving
@@ -193,6 +218,11 @@ func findDataLeftBehind(v view.Cluster) []occurrence {
 		}
 	}
 	out = append(out, filesWithMoreChanges(v)...)
+	for _, h := range selection.LeftBehind(v) {
+		if !hasComparableRevision(history.OwnRevision(v), h) {
+			out = append(out, occurrenceOf(h.Source().String(), []any{h.Revision}, leftBehindEvidence(h)))
+		}
+	}
 	if c, ok := history.LostByBump(v); ok {
 		why := i18n.Textf("%s has revision %d; without the revision bump of a restore, the cluster is at revision %d", c.ID, c.Revision, cluster.WithoutBump(history.OwnRevision(v), c.Revision))
 		out = append(out, occurrenceOf(c.ID, []any{c.Revision}, why))

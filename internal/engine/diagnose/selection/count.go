@@ -35,7 +35,7 @@ func (e *evidence) revisionsLost(x *source) cluster.Known[int64] {
 		return cluster.Unknown[int64]("the cluster was replaced")
 	case x.NeedsPageRecovery:
 		return cluster.Unknown[int64]("the loss is known only after the db is read")
-	case x.Kind == FromQuorum && len(e.forcedOut) > 0, e.conflicts.LeftBehind, e.membersForked && !x.Stored(), e.unrelatedTo(x) != nil:
+	case x.Kind == FromQuorum && len(e.forcedOut) > 0, e.conflicts.LeftBehind, len(e.v.Facts.LeftBehind.Value) > 0, e.membersForked && !x.Stored(), e.unrelatedTo(x) != nil:
 		return cluster.Unknown[int64]("there may be two histories")
 	case x.Stored() && !e.highest.OK:
 		return e.highest

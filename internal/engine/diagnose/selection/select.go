@@ -19,7 +19,7 @@ import (
 // chosen, and it comes first.
 func Select(v view.Cluster, conflicts Conflicts) []Candidate {
 	s := newSources(v, conflicts)
-	d := s.decide()
+	d := s.preferLeftBehind(s.decide())
 	e := newEvidence(s, d)
 	var first, rivals, others []Candidate
 	for _, x := range s.all {

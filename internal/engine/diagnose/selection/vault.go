@@ -159,7 +159,10 @@ func backupsBySource(v view.Cluster) map[string][]*cluster.BackupFacts {
 	end := shippedLogEnd(v)
 	for id, s := range v.SnapshotFiles {
 		out[id] = slices.Clone(byDigest[s.SHA256])
-		if s.Origin.Replayed && end != nil && s.DB.Value.Revision >= end.Revision {
+		wasLeftBehind := IsLeftBehind(v.Facts, Candidate{Origin: s.Origin.Source})
+		if wasLeftBehind {
+			out[id] = out[s.Origin.Source]
+		} else if s.Origin.Replayed && end != nil && s.DB.Value.Revision >= end.Revision {
 			out[id] = append(out[id], end)
 		}
 	}

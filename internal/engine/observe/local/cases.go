@@ -124,6 +124,23 @@ func (all mirroredCases) builtClusters() (ids []cluster.ID) {
 	return ids
 }
 
+// rolledBackClusters returns those of the built clusters whose rollback has at least begun.
+func (all mirroredCases) rolledBackClusters() (ids []cluster.ID) {
+	for _, c := range all {
+		if c.built != 0 && slices.ContainsFunc(all, func(o mirroredCase) bool { return cluster.IsRollbackOf(o.Name, c.Name) }) {
+			ids = append(ids, c.built)
+		}
+	}
+	return ids
+}
+
+// Builds returns the clusters that were built by the cases mirrored on a host.
+func Builds(cfg cluster.Config, host string) cluster.Builds {
+	here, _ := localHostOf(cfg, host)
+	all := here.mirroredCases()
+	return cluster.Builds{Built: all.builtClusters(), RolledBack: all.rolledBackClusters()}
+}
+
 // builtRevision returns the highest first revision of a cluster that was put in place, and so may have served.
 func (all mirroredCases) builtRevision() (highest int64) {
 	for _, c := range all {

@@ -63,6 +63,7 @@ func observe(ctx context.Context, cfg cluster.Config, host, version string, quic
 	})
 	wg.Go(func() {
 		f.Cases, f.BuiltClusters, f.BuiltRevision = mirrored().records(), mirrored().builtClusters(), mirrored().builtRevision()
+		f.RolledBackClusters = mirrored().rolledBackClusters()
 	})
 	wg.Go(func() { f.Witnesses = readWitnesses(ctx, cfg, host) })
 	wg.Go(func() {
