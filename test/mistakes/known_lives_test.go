@@ -37,6 +37,17 @@ func TestIntegrationKnownLives(t *testing.T) {
 			{Do: "write"},
 			{Do: "restore", Flag: "printed", Kill: "done put-in-place"},
 		},
+		"agent-hides-reverted-disk": {
+			{Do: "write"},
+			{Do: "ship"},
+			{Do: "copy disks"},
+			{Do: "write"},
+			{Do: "ship"},
+			{Do: "revert"},
+			{Do: "start"},
+			{Do: "write"},
+			{Do: "ship"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
