@@ -60,7 +60,7 @@ func TestIntegrationLaterCaseInheritsTheLossAndSupersedes(t *testing.T) {
 	check(t, os.RemoveAll(s.cluster.DataDir("m3")))
 	s.must(exit.Stale, "resume", first).wantSaid(t, "m2 has lost its data", "salvor recover")
 	s.changeWorkstation()
-	s.must(exit.OK, "recover", "--accept-loss", "unknown").wantSaid(t, "The unfinished case "+first+" has restored", "LOSS")
+	s.must(exit.OK, "recover", "--accept-loss", "unknown").wantSaid(t, "The earlier case "+first+" has restored", "LOSS")
 	second := s.newestCase().Name()
 
 	s.changeWorkstation()
@@ -75,6 +75,19 @@ func TestIntegrationLaterCaseInheritsTheLossAndSupersedes(t *testing.T) {
 	s.must(exit.OK, "cleanup", first, "--accept-loss", "unknown")
 	s.must(exit.OK, "cleanup", second, "--accept-loss", "unknown")
 	s.must(exit.OK, "verify")
+}
+
+func TestIntegrationUnverifiedRestoreIsNotForgotten(t *testing.T) {
+	s := newFixture(t, "all-lost")
+	s.must(exit.OK, s.recoverArgs()...)
+	first := s.newestCase()
+	check(t, s.cluster.KillAll())
+	check(t, os.Rename(first.Dir, s.path("elsewhere")))
+	if e := s.must(exit.Stopped, "recover"); strings.Contains(e.out, first.Name()) {
+		t.Errorf("the plan repeats the loss of a verified case:\n%s", e.out)
+	}
+	check(t, os.Remove(first.Path(casefile.VerdictFile))) // as after a kill during the verification
+	s.must(exit.Stopped, "recover").wantSaid(t, "The earlier case "+first.Name()+" has restored", "LOSS")
 }
 
 // The survivor's data dir was moved aside, and its disk then lost. Only the directories that the case has built are left.

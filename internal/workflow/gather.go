@@ -100,6 +100,8 @@ func (g *gathering) fetch(ctx context.Context, need needs.Need) error {
 		g.addAllBackups(ctx)
 	case needs.UnfinishedCase:
 		g.addUnfinished(ctx)
+	case needs.RecentRebuild:
+		g.addUnverified(ctx)
 	case needs.Bucket:
 		g.addUploaded(ctx)
 	case needs.SourceExists:

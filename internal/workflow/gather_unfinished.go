@@ -42,6 +42,15 @@ func (g *gathering) addUnfinished(ctx context.Context) {
 	}
 }
 
+// addUnverified makes the plan inherit the loss of a rebuild that has run all its steps, but has not passed verification.
+func (g *gathering) addUnverified(ctx context.Context) {
+	record, _ := g.Facts.Cases().RecentRebuild(g.Facts.At)
+	if c, err := g.readCase(ctx, record); err == nil && (c.Verdict == nil || !c.Verdict.Passed) {
+		g.choices.Attempts = c.Plan.Attempts(ProgressOf(ctx, g.fleet, c))
+		g.choices.Attempts[len(g.choices.Attempts)-1].Unverified = true
+	}
+}
+
 // continuesByItself reports whether an unfinished case with unchanged data is the way on. A repair is not,
 // because it says nothing about the outage that the cluster has now.
 func (g *gathering) continuesByItself(c casefile.Case, done plan.Progress) bool {

@@ -6,10 +6,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
@@ -23,10 +27,10 @@ func ReadMirror(ctx context.Context, fleet *rpc.Fleet, host, name string) (casef
 		return nil, err
 	}
 	docs := casefile.Documents{}
-	for _, doc := range []string{casefile.PlanFile, casefile.JournalFile, casefile.FormatFile, casefile.FactsFile, casefile.DiagnosisFile} {
+	for _, doc := range []string{casefile.PlanFile, casefile.JournalFile, casefile.FormatFile, casefile.FactsFile, casefile.DiagnosisFile, casefile.VerdictFile} {
 		b, err := client.GetCase(ctx, name, doc)
 		if errors.Is(err, fs.ErrNotExist) && docs[casefile.JournalFile] != nil {
-			continue // the case of a task has no facts
+			continue // the case of a task has no facts, and only a verified rebuild has a verdict
 		}
 		if err != nil {
 			return nil, i18n.WithHint(err, "`salvor case list` lists the mirrors on each host")
@@ -34,6 +38,24 @@ func ReadMirror(ctx context.Context, fleet *rpc.Fleet, host, name string) (casef
 		docs[doc] = b
 	}
 	return docs, nil
+}
+
+// mirrorVerdict tells the members' hosts how a rebuild has ended. If one misses it, a later plan that reads
+// its mirror only repeats this case's loss.
+func mirrorVerdict(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) {
+	verdict, err := os.ReadFile(caseDir.Path(casefile.VerdictFile))
+	if err != nil || p.Expect.BuiltBy == "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	wait.Parallel(slices.Compact(p.HostsWithReplacedData()), func(host string) error {
+		client, err := fleet.Client(ctx, host)
+		if err != nil {
+			return err
+		}
+		return client.PutCase(ctx, caseDir.Name(), casefile.VerdictFile, verdict)
+	})
 }
 
 // SaveMirror creates a case directory from a mirror's documents. It is atomic, so an interrupted

@@ -102,6 +102,7 @@ func (w *Workflow) VerifyCase(ctx context.Context, fleet *rpc.Fleet, caseDir cas
 	if err := caseDir.Write(casefile.VerdictFile, v); err != nil {
 		return v, err
 	}
+	mirrorVerdict(ctx, fleet, caseDir, p)
 	return v, w.WriteReports(caseDir)
 }
 

@@ -129,6 +129,17 @@ func (h CaseHistory) Unfinished() (CaseRecord, bool) {
 	return CaseRecord{}, false
 }
 
+// RecentRebuild returns the last case if it has completed a rebuild in the day before now. Unless it has
+// also passed verification, its incident may not be over.
+func (h CaseHistory) RecentRebuild(now time.Time) (CaseRecord, bool) {
+	for _, r := range slices.Backward(h.inEffect()) {
+		if !r.Repair {
+			return r, r.Finished && r.BuiltRevision > 0 && now.Sub(r.Began) < 24*time.Hour
+		}
+	}
+	return CaseRecord{}, false
+}
+
 // UnfinishedCase is a case that has stopped before its last step, compared with the hosts as they are now.
 type UnfinishedCase struct {
 	Name string `json:"name"`

@@ -42,6 +42,8 @@ const (
 	Bucket Kind = "bucket"
 	// UnfinishedCase reads the case that has stopped before its last step, and compares it with the hosts.
 	UnfinishedCase Kind = "unfinished-case"
+	// RecentRebuild reads the last rebuild, whose loss a plan must show if that case never passed verification.
+	RecentRebuild Kind = "recent-rebuild"
 	// SourceExists checks a source for which no plan will be made.
 	SourceExists Kind = "source-exists"
 	// Copy copies a backup, a recovery point or a local file to a host.
@@ -72,7 +74,7 @@ const (
 
 // ChangesDiagnosis reports whether the diagnosis depends on what is fetched.
 func (k Kind) ChangesDiagnosis() bool {
-	return k != RecordedRevision && k != Quarantine && k != DeletedObjects && k != WorkerSetup
+	return !slices.Contains([]Kind{RecentRebuild, RecordedRevision, Quarantine, DeletedObjects, WorkerSetup}, k)
 }
 
 // Need is one thing to fetch. Source is set for the kinds that concern a source.
@@ -122,7 +124,7 @@ func Next(s State) (Need, bool) {
 		}
 	case ForRecovery:
 		checks = []func() Need{s.leftBehind, s.earlierSetup, s.backupsForCase, s.unfinishedCase, s.outageWorkers, s.evidence, s.backups, s.bucket, s.comparison, s.sourceOnHost, s.plainSource, s.apiServers, s.workers, s.workerSetup,
-			s.recordedRevision, s.quarantine, s.suspects, s.deletedObjects}
+			s.recentRebuild, s.recordedRevision, s.quarantine, s.suspects, s.deletedObjects}
 	case ForPlan:
 		checks = []func() Need{s.recordedRevision, s.quarantine}
 	}
@@ -160,6 +162,11 @@ func (s State) lacksData() bool {
 func (s State) unfinishedCase() Need {
 	c, found := s.Facts.Cases().Unfinished()
 	return needIf(found && !c.Running && !s.Rechecks, UnfinishedCase)
+}
+
+func (s State) recentRebuild() Need {
+	_, found := s.Facts.Cases().RecentRebuild(s.Facts.At)
+	return needIf(found && s.Plan.ID != "" && len(s.Plan.Earlier) == 0, RecentRebuild)
 }
 
 // backupsForCase lists the backups early, because a later one keeps an unfinished case from being resumed.

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
-// Attempt is an unfinished case that a later plan supersedes.
+// Attempt is an unfinished or unverified case that a later plan takes over from.
 type Attempt struct {
 	Case string `json:"case"`
 	// Source is where it took the data from, and Loss is the loss that was approved for it.
@@ -16,6 +16,8 @@ type Attempt struct {
 	Loss   selection.Loss `json:"loss"`
 	// Replaced is true if the later plan continues with the data that this case has built, so its loss has happened.
 	Replaced bool `json:"replaced,omitempty"`
+	// Unverified is true if it has run all its steps, but has not passed verification.
+	Unverified bool `json:"unverified,omitempty"`
 	// Built and BuiltRevision are the ID and the first revision of the cluster that it has built, if any.
 	Built         cluster.ID `json:"built,omitempty"`
 	BuiltRevision int64      `json:"builtRevision,omitempty"`

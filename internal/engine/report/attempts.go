@@ -10,7 +10,7 @@ import (
 func (o Options) withCarriedLoss(p plan.Plan, mark Mark, own string) (Mark, string) {
 	var parts []string
 	for _, a := range p.CarriedLosses() {
-		parts = append(parts, o.sayf("The unfinished case %s has restored %s.", a.Case, a.Source), o.lossText(a.Loss))
+		parts = append(parts, o.sayf("The earlier case %s has restored %s.", a.Case, a.Source), o.lossText(a.Loss))
 		if mark != MarkBad {
 			mark = lossMark(a.Loss)
 		}
@@ -30,7 +30,7 @@ func (o Options) withCarriedLoss(p plan.Plan, mark Mark, own string) (Mark, stri
 func (s *screen) supersedes(p plan.Plan) {
 	if warning := DroppedRewind(p); !warning.IsZero() {
 		s.item(MarkWarn, s.o.text(warning))
-	} else if len(p.Earlier) > 0 {
+	} else if len(p.Earlier) > 0 && !p.Earlier[len(p.Earlier)-1].Unverified {
 		s.item(MarkNone, s.o.sayf("It supersedes the unfinished case %s.", p.Earlier[len(p.Earlier)-1].Case))
 	}
 }
