@@ -101,7 +101,7 @@ linters:
         cli-shared:
           # The commands use the shared packages, never the reverse.
           list-mode: lax
-          files: ["**/internal/cli/*/*.go"]
+          files: ["**/internal/cli/*/*.go", "!**/internal/cli/command/*.go"]
           deny:
             - {pkg: github.com/salvor-project/salvor/internal/cli/command, desc: "move the code into a shared package, or pass it in as a parameter"}
         etcd-server:

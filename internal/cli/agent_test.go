@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 	"github.com/salvor-project/salvor/test/ports"
@@ -44,7 +44,7 @@ func TestIntegrationTwoAgents(t *testing.T) {
 		a.stop()
 	}
 	check(t, os.Rename(k.path("0.yaml"), k.path("salvor.yaml")))
-	var list struct{ Backups []vaultcmd.BackupLine }
+	var list struct{ Backups []command.BackupLine }
 	k.document(exit.OK, &list, "vault", "ls")
 	hours := map[string]bool{}
 	for _, b := range list.Backups {
@@ -204,7 +204,7 @@ func TestIntegrationStalledAgentYields(t *testing.T) {
 	})
 	first.stop()
 	check(t, os.Rename(k.path("0.yaml"), k.path("salvor.yaml")))
-	var list struct{ Backups []vaultcmd.BackupLine }
+	var list struct{ Backups []command.BackupLine }
 	k.document(exit.OK, &list, "vault", "ls")
 	if len(list.Backups) != 1 || list.Backups[0].ID == upload || list.Backups[0].Proof != "passed" {
 		t.Errorf("got backups %+v, want one proven backup other than the stalled %s", list.Backups, upload)
@@ -256,7 +256,7 @@ func TestIntegrationAgentTestsUnprovenBackup(t *testing.T) {
 	})
 	check(t, cmd.Process.Signal(syscall.SIGTERM))
 	check(t, cmd.Wait())
-	var list struct{ Backups []vaultcmd.BackupLine }
+	var list struct{ Backups []command.BackupLine }
 	k.document(exit.OK, &list, "vault", "ls")
 	if len(list.Backups) != 1 {
 		t.Errorf("got %+v, want exactly one backup", list)
@@ -306,7 +306,7 @@ func TestIntegrationGuard(t *testing.T) {
 	check(t, os.Remove(mark))
 	time.Sleep(time.Second) // two holds of the same second are identical, and are listed once
 	k.runWithConfigFirst("guard", append([]string{"--max-age", "1h"}, dangerous...)...).wantStderr(t, "and was test-restored")
-	var list struct{ Backups []vaultcmd.BackupLine }
+	var list struct{ Backups []command.BackupLine }
 	k.document(exit.OK, &list, "vault", "ls")
 	if len(list.Backups) != 1 || list.Backups[0].Proof != "passed" {
 		t.Fatalf("got %+v, want one proven backup", list)

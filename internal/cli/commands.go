@@ -3,25 +3,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/cli/command/audit"
-	"github.com/salvor-project/salvor/internal/cli/command/cases"
-	"github.com/salvor-project/salvor/internal/cli/command/certs"
-	"github.com/salvor-project/salvor/internal/cli/command/changes"
-	"github.com/salvor-project/salvor/internal/cli/command/demo"
-	"github.com/salvor-project/salvor/internal/cli/command/diagnosis"
-	"github.com/salvor-project/salvor/internal/cli/command/drill"
-	"github.com/salvor-project/salvor/internal/cli/command/objects"
-	"github.com/salvor-project/salvor/internal/cli/command/power"
-	"github.com/salvor-project/salvor/internal/cli/command/protect"
-	"github.com/salvor-project/salvor/internal/cli/command/recovery"
-	"github.com/salvor-project/salvor/internal/cli/command/services"
-	"github.com/salvor-project/salvor/internal/cli/command/setup"
-	"github.com/salvor-project/salvor/internal/cli/command/snapshot"
-	"github.com/salvor-project/salvor/internal/cli/command/standby"
-	"github.com/salvor-project/salvor/internal/cli/command/status"
-	"github.com/salvor-project/salvor/internal/cli/command/vault"
-	"github.com/salvor-project/salvor/internal/cli/command/webconsole"
-	"github.com/salvor-project/salvor/internal/cli/command/workloads"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/help"
@@ -55,31 +37,31 @@ func addCommands(sess *session.Session, root *cobra.Command) {
 		return parent
 	}
 	group("start", "Getting started:",
-		demo.Command(sess), protect.Command(sess), status.Command(sess))
+		command.Demo(sess), command.Protect(sess), command.Status(sess))
 	group("disaster", "During an outage:",
-		diagnosis.DiagnoseCommand(sess), diagnosis.ExplainCommand(sess), webconsole.Command(sess),
-		recovery.RecoverCommand(sess), recovery.RestoreCommand(sess), changes.UndoCommand(sess), objects.UndeleteCommand(sess),
+		command.Diagnose(sess), command.Explain(sess), command.Console(sess),
+		command.Recover(sess), command.Restore(sess), command.Undo(sess), command.Undelete(sess),
 		under(noun("case", "Plan, resume, roll back or report on a recovery or another operation"),
-			cases.ListCommand, diagnosis.EvidenceCommand, recovery.PlanCommand, cases.ApplyCommand,
-			cases.ResumeCommand, cases.RollbackCommand, cases.ReportCommand, cases.CleanupCommand),
+			command.CaseList, command.CaseEvidence, command.CasePlan, command.CaseApply,
+			command.CaseResume, command.CaseRollback, command.CaseReport, command.CaseCleanup),
 		under(noun("workloads", "Bring back controllers, nodes, volumes and applications"),
-			workloads.QuarantineCommand, workloads.NodesCommand, workloads.VolumesCommand, workloads.AppsCommand))
+			command.Quarantine, command.Nodes, command.Volumes, command.Apps))
 	group("backups", "Backups:",
-		under(vault.BackupCommand(sess),
-			vault.TimelineCommand, objects.BrowseCommand, objects.ExportCommand, drill.Command, withLog(vault.GuardCommand)),
-		vault.Command(sess), snapshot.Command(sess))
+		under(command.Backup(sess),
+			command.BackupTimeline, command.Browse, command.Export, command.Drill, withLog(command.BackupGuard)),
+		command.Vault(sess), command.Snapshot(sess))
 	group("admin", "Administration:",
-		status.FleetCommand(sess),
+		command.Fleet(sess),
 		under(noun("cluster", "Verify and audit; manage certificates, power, self-healing and failover"),
-			cases.VerifyCommand, changes.Command, audit.Command, audit.RunbookCommand, certs.Command,
-			power.Command, services.HealCommand, standby.Command, standby.BalancerCommand),
+			command.Verify, command.Changes, command.Audit, command.Runbook, command.Certs,
+			command.Power, command.Heal, command.Standby, command.Balancer),
 		under(noun("setup", "Set up salvor.yaml, SSH host keys and the agent step by step"),
-			setup.InitCommand, setup.KnownHostsCommand, withLog(services.AgentCommand), versionCommand))
+			command.SetupInit, command.KnownHosts, withLog(command.Agent), versionCommand))
 	root.SetHelpCommandGroupID("admin")
 
 	// These are hidden. Only Salvor itself and its build run them.
-	root.AddCommand(services.HostCommand(sess), services.CanaryPodCommand(), demo.MemberCommand(), drill.InsideCommand(sess), help.ManCommand(),
-		protect.CheckCommand(sess), protect.PodCommand(sess))
+	root.AddCommand(command.Host(sess), command.CanaryPod(), command.DemoMember(), command.DrillInside(sess), help.ManCommand(),
+		command.ProtectCheck(sess), command.ProtectPod(sess))
 }
 
 // constructor builds a command. A cobra command has one parent, so each path needs its own.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/cli/command/webconsole"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/test/browser"
 	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/wait"
@@ -23,7 +23,7 @@ type webConsole struct {
 	t       testing.TB
 	process *os.Process
 	exited  func() error
-	links   chan webconsole.Links
+	links   chan command.ConsoleLinks
 	// base is the URL that section names follow: that of the only cluster, or of the fleet.
 	base string
 }
@@ -43,7 +43,7 @@ func startConsole(t testing.TB, o faults, args ...string) *webConsole {
 // startWebCommand is startConsole for any command that serves a console.
 func startWebCommand(t testing.TB, o faults, args ...string) *webConsole {
 	t.Helper()
-	c := &webConsole{Browser: browser.Start(t), t: t, links: make(chan webconsole.Links, 1)}
+	c := &webConsole{Browser: browser.Start(t), t: t, links: make(chan command.ConsoleLinks, 1)}
 	self, err := os.Executable()
 	check(t, err)
 	orders, err := json.Marshal(o)
@@ -60,7 +60,7 @@ func startWebCommand(t testing.TB, o faults, args ...string) *webConsole {
 	go func() {
 		defer close(c.links)
 		for documents := json.NewDecoder(out); ; {
-			var links webconsole.Links
+			var links command.ConsoleLinks
 			if documents.Decode(&links) != nil {
 				return
 			}
@@ -72,7 +72,7 @@ func startWebCommand(t testing.TB, o faults, args ...string) *webConsole {
 	return c
 }
 
-func (c *webConsole) receiveLinks() webconsole.Links {
+func (c *webConsole) receiveLinks() command.ConsoleLinks {
 	c.t.Helper()
 	links := wait.Receive(c.t, "the console's links", c.links)
 	if links.ReadOnly == "" {
@@ -82,7 +82,7 @@ func (c *webConsole) receiveLinks() webconsole.Links {
 }
 
 // newLinks asks the console for more links.
-func (c *webConsole) newLinks() webconsole.Links {
+func (c *webConsole) newLinks() command.ConsoleLinks {
 	c.t.Helper()
 	check(c.t, c.process.Signal(syscall.SIGUSR1))
 	return c.receiveLinks()

@@ -13,7 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/etcd"
@@ -79,7 +79,7 @@ func TestIntegrationDamagedLog(t *testing.T) {
 
 	s.damage("disk2", damaged)
 	s.must(exit.Verdict, "vault", "prove").wantStdout(t, "target disk2 CANNOT BE REPLAYED", "salvor backup")
-	var d vaultcmd.StatusDocument
+	var d command.VaultStatusDocument
 	if s.document(exit.Findings, &d, "vault", "status"); d.Log[0].Gap == nil || d.Log[0].Gap.To != gapEnd {
 		t.Errorf("the status is %+v, want a gap up to entry %d", d.Log[0], gapEnd)
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup/timeline"
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -70,7 +70,7 @@ func TestPointInTimeRecovery(t *testing.T) {
 	end := s.put("later", "work")
 	s.waitCurrent()
 
-	var d vaultcmd.TimelineDocument
+	var d command.TimelineDocument
 	s.document(exit.OK, &d, "timeline")
 	if len(d.Events) != 1 || d.Events[0].Kind != timeline.NamespaceDeleted || d.Events[0].Count != 3 || d.Events[0].RevisionBefore != before ||
 		!slices.Contains(d.Writers, timeline.Writer{Manager: "helm", Resource: "configmaps", Writes: 3}) {
@@ -230,7 +230,7 @@ func TestIntegrationUnmountedTargetAndClockChange(t *testing.T) {
 
 	s.kill(0)
 	s.put("with", "no agent")
-	var d vaultcmd.StatusDocument
+	var d command.VaultStatusDocument
 	if s.document(exit.Findings, &d, "vault", "status"); d.Log[0].State != raftlog.Behind || d.Log[0].BehindSeconds < 10 {
 		t.Errorf("without an agent: %+v", d.Log)
 	}

@@ -17,11 +17,11 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/salvor-project/salvor/internal/cli/command/webconsole"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/test/child"
-	"github.com/salvor-project/salvor/test/command"
+	program "github.com/salvor-project/salvor/test/command"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/integration"
 	"github.com/salvor-project/salvor/test/measure"
@@ -90,7 +90,7 @@ func BenchmarkReading(b *testing.B) {
 	for _, program := range []string{"age", "zstd", "xz"} {
 		integration.Installed(b, program)
 	}
-	binary := command.Salvor(b)
+	binary := program.Salvor(b)
 	for _, objects := range []int{demo.DefaultObjects, 10 * demo.DefaultObjects} {
 		b.Run(fmt.Sprint(objects), func(b *testing.B) {
 			r := newReadingFixture(b, objects, "SALVOR="+binary, "PATH="+strings.Join(path, ":"))
@@ -207,7 +207,7 @@ func (r readingFixture) load(b *testing.B, path string) measure.Cost {
 	out, err := c.StdoutPipe()
 	check(b, err)
 	check(b, child.Start(b, c))
-	var links webconsole.Links
+	var links command.ConsoleLinks
 	check(b, json.NewDecoder(out).Decode(&links))
 	jar, err := cookiejar.New(nil)
 	check(b, err)

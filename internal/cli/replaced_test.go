@@ -13,7 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/cli/command/setup"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
@@ -121,7 +121,7 @@ func TestIntegrationIdentityWithoutAVault(t *testing.T) {
 	}
 	for accept, want := range map[bool]string{false: "second", true: "accident"} {
 		found := found
-		check(t, setup.AddIdentity(t.Context(), sess, &found, k.path("salvor.yaml"), accept))
+		check(t, command.AddIdentity(t.Context(), sess, &found, k.path("salvor.yaml"), accept))
 		if got := found.Config.Identity; got.KubeSystemUID != want || (len(found.Warnings) == 0) != accept {
 			t.Errorf("--new-cluster=%v: %+v, warnings %q", accept, got, found.Warnings)
 		}
@@ -144,7 +144,7 @@ func TestIntegrationInitRecordsNoIdentityThatASnapshotContradicts(t *testing.T) 
 		found.Config.Hosts[i].Via = cluster.ViaLocal
 	}
 	sess := &session.Session{UI: &console.UI{Err: io.Discard}, Cases: k.path("cases")}
-	check(t, setup.AddIdentity(t.Context(), sess, &found, k.path("new.yaml"), false))
+	check(t, command.AddIdentity(t.Context(), sess, &found, k.path("new.yaml"), false))
 	if got := found.Config.Identity; got.KubeSystemUID != "" || len(found.Warnings) != 1 {
 		t.Errorf("got %+v and the warnings %q, want no identity and a warning", got, found.Warnings)
 	}

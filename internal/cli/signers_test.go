@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 )
 
@@ -13,7 +13,7 @@ import (
 // has written a newer backup there. That setup knows the public key.
 func TestIntegrationRecoveryKeyVerifiesTheSigner(t *testing.T) {
 	s := newBackupOnlyFixture(t)
-	var own vaultcmd.InitDocument
+	var own command.VaultInitDocument
 	s.document(exit.OK, &own, "vault", "init", "--new-identity", s.path("new.key"))
 	recipients := []string{s.recipient, own.Recipient}
 	s.configure(func(c *cluster.Config) { c.Vault.Recipients = recipients })
@@ -25,7 +25,7 @@ func TestIntegrationRecoveryKeyVerifiesTheSigner(t *testing.T) {
 	s.configure(func(c *cluster.Config) {
 		c.Vault.Recipients, c.Vault.SigningKey, c.Vault.Targets = recipients, s.path("other.sign"), c.Vault.Targets[:1]
 	})
-	var other vaultcmd.InitDocument
+	var other command.VaultInitDocument
 	s.document(exit.OK, &other, "vault", "init")
 	s.put("whose", "theirs")
 	forged := s.backUp(exit.OK)
@@ -65,7 +65,7 @@ func TestIntegrationRecoveryKeyVerifiesTheSigner(t *testing.T) {
 func TestIntegrationPlainBackupIsRefusedWithAKey(t *testing.T) {
 	k := newVaultFixture(t)
 	k.configure(func(c *cluster.Config) { c.Vault.Plain, c.Vault.Recipients, c.Vault.Identity = true, nil, "" })
-	var made vaultcmd.InitDocument
+	var made command.VaultInitDocument
 	k.document(exit.OK, &made, "vault", "init")
 	k.backUp(exit.OK)
 	get := []string{"vault", "get", "--snapshot", k.path("got.db"), "--target", k.path("disk1"), "--identity", k.path("key.txt")}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cli/command/snapshot"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
@@ -20,7 +20,7 @@ func TestKeysOfAnySource(t *testing.T) {
 	keys := func(source string, flags ...string) []string {
 		t.Helper()
 		r := runInProcess(t, append([]string{"snapshot", "ls", source, "-o", "json"}, flags...)...)
-		var list snapshot.KeyList
+		var list command.KeyList
 		if err := json.Unmarshal([]byte(r.out), &list); err != nil || r.code != exit.OK {
 			t.Fatalf("%s: exit code %d, %v: %s", source, r.code, err, r.err)
 		}

@@ -13,7 +13,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/salvor-project/salvor/internal/cli/command/snapshot"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/session"
 )
@@ -95,7 +95,7 @@ func TestSnapshotEscapesControlCharacters(t *testing.T) {
 func TestSnapshotKeyBytes(t *testing.T) {
 	r := newHostileFiles(t)
 	want := "/registry/configmaps/default/" + hostileName
-	var list struct{ Keys []snapshot.KeyLine }
+	var list struct{ Keys []command.KeyLine }
 	code, text, stderr := r.run("ls", "snap"+hostileName, "-o", "json")
 	if err := json.Unmarshal([]byte(text), &list); err != nil {
 		t.Fatalf("%d %v %s%s", code, err, text, stderr)
@@ -108,7 +108,7 @@ func TestSnapshotKeyBytes(t *testing.T) {
 			t.Errorf("%q has keyBytes although it is valid UTF-8", l.Key)
 		}
 	}
-	var one snapshot.KeyLine
+	var one command.KeyLine
 	_, text, stderr = r.run("get", "snap"+hostileName, want, "-o", "json")
 	if err := json.Unmarshal([]byte(text), &one); err != nil || found != 1 || string(one.KeyBytes) != want {
 		t.Errorf("%d in the list, %q alone: %v %s%s", found, one.KeyBytes, err, text, stderr)

@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	democmd "github.com/salvor-project/salvor/internal/cli/command/demo"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -150,7 +150,7 @@ func (s *fixture) checkVerified(c casefile.Case) {
 			s.t.Errorf("step %s is not done", step.ID)
 		}
 	}
-	want := democmd.Expectations()[s.scenario]
+	want := command.DemoExpectations()[s.scenario]
 	if string(want.Scenario) != string(c.Plan.Scenario) || want.Kind != c.Plan.Source.Kind {
 		s.t.Errorf("recovered %s from %s, want %s from %s", c.Plan.Scenario, c.Plan.Source.Kind, want.Scenario, want.Kind)
 	}

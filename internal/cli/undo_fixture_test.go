@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/cli/command/changes"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/workflow/history"
 	"github.com/salvor-project/salvor/test/child"
@@ -48,7 +48,7 @@ func (r etcdFixture) decodeOutput(code int, line string, into any) {
 	}
 }
 
-func (r etcdFixture) listChanges(flags string) (l changes.ChangeList) {
+func (r etcdFixture) listChanges(flags string) (l command.ChangeList) {
 	r.Helper()
 	r.decodeOutput(exit.OK, "cluster changes "+flags, &l)
 	return l

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -30,7 +30,7 @@ func TestIntegrationBackupOfDivergedMembers(t *testing.T) {
 	_, err = client.Put(wait.Context(t), key, `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"price","namespace":"default"},"data":{"v":"RIGHTVALUE"}}`)
 	check(t, err)
 	k.waitApplied()
-	var first vaultcmd.BackupDocument
+	var first command.BackupDocument
 	k.document(exit.OK, &first, "backup")
 	if c := first.Manifest.Comparison; c == nil || len(c.Agreed) != 3 {
 		t.Fatalf("got the comparison %+v, want three members that agree", c)

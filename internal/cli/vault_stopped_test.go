@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
@@ -79,9 +79,9 @@ func TestIntegrationVaultSalvagesFromTwoMembers(t *testing.T) {
 	}
 }
 
-func (k *vaultFixture) listedBackup(id string) vaultcmd.BackupLine {
+func (k *vaultFixture) listedBackup(id string) command.BackupLine {
 	k.t.Helper()
-	var list struct{ Backups []vaultcmd.BackupLine }
+	var list struct{ Backups []command.BackupLine }
 	k.document(exit.OK, &list, "vault", "ls")
 	for _, l := range list.Backups {
 		if l.ID == id {
@@ -89,5 +89,5 @@ func (k *vaultFixture) listedBackup(id string) vaultcmd.BackupLine {
 		}
 	}
 	k.t.Fatalf("backup %s is not listed: %+v", id, list)
-	return vaultcmd.BackupLine{}
+	return command.BackupLine{}
 }

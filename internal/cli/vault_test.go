@@ -15,7 +15,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/demo"
@@ -100,7 +100,7 @@ func (k *vaultFixture) backUp(code int) string {
 			Missing  []struct{ Code string }
 			Cluster  struct{ Name, ID string }
 		}
-		Targets []vaultcmd.TargetLine
+		Targets []command.TargetLine
 	}
 	k.document(code, &done, "backup", "--prove=false")
 	if done.Manifest.Cluster.ID == "" || done.Manifest.Revision == 0 {

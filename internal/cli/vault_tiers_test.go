@@ -9,7 +9,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/test/s3server"
@@ -38,7 +38,7 @@ func TestIntegrationVaultTiers(t *testing.T) {
 	}
 	k.must(exit.OK, "vault", "complete")
 	k.must(exit.OK, "vault", "prune")
-	var list struct{ Backups []vaultcmd.BackupLine }
+	var list struct{ Backups []command.BackupLine }
 	k.document(exit.OK, &list, "vault", "ls")
 	archived := 0
 	for _, l := range list.Backups {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	democmd "github.com/salvor-project/salvor/internal/cli/command/demo"
+	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/action"
@@ -62,7 +62,7 @@ func TestIntegrationEveryViewAgrees(t *testing.T) {
 			s.brief = true
 			c := s.console(faults{})
 			v, d := s.diagnoseInViews(c)
-			if want := democmd.Expectations()[scenario.Name]; d.Scenario != want.Scenario {
+			if want := command.DemoExpectations()[scenario.Name]; d.Scenario != want.Scenario {
 				t.Errorf("got the scenario %s, want %s", d.Scenario, want.Scenario)
 			}
 			s.recoverInViews(c, v, d, s.recoverArgs()...)

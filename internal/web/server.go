@@ -1,4 +1,4 @@
-// Package web serves the console: the sections in pages/, behind the checks of package access.
+// Package web serves the console: the sections of package pages, behind the checks of package access.
 package web
 
 import (

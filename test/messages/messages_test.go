@@ -104,7 +104,8 @@ func goMessages(t *testing.T, pkg *packages.Package) (all []i18n.Message) {
 
 func templateMessages(t *testing.T, pkg *packages.Package) (all []i18n.Message) {
 	paths, _ := filepath.Glob(filepath.Join(pkg.Dir, "*.html"))
-	for _, path := range paths {
+	ofSections, _ := filepath.Glob(filepath.Join(pkg.Dir, "templates", "*", "*.html"))
+	for _, path := range append(paths, ofSections...) {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)

@@ -1,0 +1,59 @@
+package pages
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/audit"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow/monitor"
+)
+
+type auditView struct {
+	page.Reading[audit.Audit]
+	Postponed bool
+	State     page.State
+	Summary   i18n.Text
+	// Open is the checks that did not pass, worst first.
+	Open, Passed []auditCheck
+}
+
+type auditCheck struct {
+	Name     string
+	Title    i18n.Text
+	State    page.State
+	Notes    excerpt[i18n.Text]
+	Commands []string
+}
+
+func newAuditView(r page.Reading[audit.Audit]) auditView {
+	states := map[audit.Grade]page.State{audit.Pass: page.OK, audit.Unknown: page.Unknown, audit.Warn: page.Warning, audit.Fail: page.Problem}
+	by := map[audit.Grade][]auditCheck{}
+	for _, i := range r.Value.Items {
+		by[i.Grade] = append(by[i.Grade], auditCheck{i.Check, i.Title(), states[i.Grade], firstOf(5, i.Notes), commandsOf(i)})
+	}
+	return auditView{Reading: r, Postponed: errors.Is(r.Err, monitor.ErrCaseRunning), State: states[r.Value.Grade],
+		Summary: i18n.Textf("%d failed, %d with warnings, %d unknown, %d passed.",
+			len(by[audit.Fail]), len(by[audit.Warn]), len(by[audit.Unknown]), len(by[audit.Pass])),
+		Open: slices.Concat(by[audit.Fail], by[audit.Warn], by[audit.Unknown]), Passed: by[audit.Pass]}
+}
+
+// Outdated reports whether the audit is left over from an earlier visit.
+func (v auditView) Outdated(now time.Time) bool { return v.Loading && now.Sub(v.At) > 2*auditInterval }
+
+// commandsOf returns the commands that fix or explain a check. They are not copied from the notes,
+// which can quote names and log lines from the cluster.
+func commandsOf(item audit.Item) (out []string) {
+	if item.Check == "health" {
+		return []string{"salvor diagnose"}
+	}
+	for _, command := range []string{"salvor vault init --help", "salvor vault status", "salvor protect", "salvor backup --prove", "salvor backup drill", "salvor cluster certs renew", "salvor cluster certs", "salvor workloads volumes"} {
+		if slices.ContainsFunc(item.Notes, func(t i18n.Text) bool { return strings.Contains(t.String(), "`"+command+"`") }) {
+			out = append(out, command)
+		}
+	}
+	return out
+}
