@@ -21,7 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/test/child"
-	program "github.com/salvor-project/salvor/test/command"
+	salvorbinary "github.com/salvor-project/salvor/test/command"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/integration"
 	"github.com/salvor-project/salvor/test/measure"
@@ -90,7 +90,7 @@ func BenchmarkReading(b *testing.B) {
 	for _, program := range []string{"age", "zstd", "xz"} {
 		integration.Installed(b, program)
 	}
-	binary := program.Salvor(b)
+	binary := salvorbinary.Salvor(b)
 	for _, objects := range []int{demo.DefaultObjects, 10 * demo.DefaultObjects} {
 		b.Run(fmt.Sprint(objects), func(b *testing.B) {
 			r := newReadingFixture(b, objects, "SALVOR="+binary, "PATH="+strings.Join(path, ":"))

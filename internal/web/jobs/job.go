@@ -41,8 +41,10 @@ type Job struct {
 
 // State is how far a job has got.
 type State struct {
-	// Proposal is nil until there is a plan.
+	// Proposal is nil until there is a plan. If that plan is not enough, another can follow it.
 	Proposal *Proposal
+	// Ran names the cases whose plans were approved.
+	Ran []string
 	// Rejected is why the last answer was not accepted.
 	Rejected i18n.Text
 	Approved bool
@@ -129,10 +131,13 @@ func (j *Job) record(e event) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if e.Proposal != nil {
-		j.state.Proposal = e.Proposal
+		j.state.Proposal, j.state.Approved = e.Proposal, false
 		return
 	}
 	j.state.Approved, j.state.Rejected = e.Approved, e.Rejected
+	if e.Approved {
+		j.state.Ran = append(slices.Clip(j.state.Ran), j.state.Proposal.Plan.Case)
+	}
 	select {
 	case j.replied <- struct{}{}:
 	default:

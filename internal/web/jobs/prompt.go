@@ -6,13 +6,13 @@ import (
 	"errors"
 	"net"
 	"os"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// errWithdrawn reports that a job was canceled, or lost its console, before the approval.
+// errWithdrawn reports that a job was canceled, or lost its console, before an approval.
 var errWithdrawn = i18n.Errorf("the plan was canceled, and nothing was changed")
 
 var errExpired = i18n.Errorf("the plan was not approved in time, and nothing was changed")
@@ -20,19 +20,25 @@ var errExpired = i18n.Errorf("the plan was not approved in time, and nothing was
 // writeTimeout keeps either side from waiting for a suspended process.
 const writeTimeout = 10 * time.Second
 
-// Prompt is a job's end of the socket. It can ask for one approval.
+// Prompt is a job's end of the socket. It asks for one approval at a time.
 type Prompt struct {
-	conn    net.Conn
-	pending atomic.Pointer[question]
-	// decided is closed when the plan is approved, or when declined is set.
-	decided  chan struct{}
-	declined error
+	conn net.Conn
+	// decline cancels the command.
+	decline context.CancelCauseFunc
+
+	mu      sync.Mutex
+	pending *question
+	// approvedAny is true once a plan was approved. From then on, the command outlives its console.
+	approvedAny bool
+	// lost is why no more answers can arrive.
+	lost error
 }
 
 type question struct {
-	plan    string
-	expires time.Time
-	check   func(words []string) error
+	plan     string
+	expires  time.Time
+	check    func(words []string) error
+	approved chan struct{}
 }
 
 type promptKey struct{}
@@ -50,14 +56,9 @@ func Attach(ctx context.Context) (_ context.Context, finish func(err error, fail
 }
 
 func attach(ctx context.Context, conn net.Conn) (context.Context, func(error, bool)) {
-	p := &Prompt{conn: conn, decided: make(chan struct{})}
 	ctx, cancel := context.WithCancelCause(ctx)
-	go func() {
-		defer close(p.decided)
-		if p.declined = p.awaitApproval(); p.declined != nil {
-			cancel(p.declined)
-		}
-	}()
+	p := &Prompt{conn: conn, decline: cancel}
+	go p.readRequests()
 	return context.WithValue(ctx, promptKey{}, p), func(err error, failed bool) {
 		if cause := context.Cause(ctx); errors.Is(cause, errWithdrawn) || errors.Is(cause, errExpired) {
 			err, failed = cause, false
@@ -82,50 +83,81 @@ func (p *Prompt) Ask(ctx context.Context, proposal Proposal, check func(words []
 			return i18n.Errorf("not approved: each question needs one answer")
 		}
 		return check(words)
-	}}
-	if !p.pending.CompareAndSwap(nil, q) {
-		return i18n.Errorf("this command needs a second approval: run it in a terminal")
+	}, make(chan struct{})}
+	if err := p.pose(q); err != nil {
+		return err
 	}
 	if err := errors.Join(p.extend(q), send(p.conn, event{Proposal: &proposal})); err != nil {
 		return err
 	}
 	select {
-	case <-p.decided:
-		return p.declined
+	case <-q.approved:
+		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+}
+
+// pose makes q the pending question, unless nobody can answer it.
+func (p *Prompt) pose(q *question) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.lost != nil {
+		p.decline(p.lost)
+		return p.lost
+	}
+	p.pending = q
+	return nil
 }
 
 func (p *Prompt) extend(q *question) error {
 	return p.conn.SetReadDeadline(time.Now().Add(min(IdleLimit, time.Until(q.expires))))
 }
 
-// awaitApproval alone decides between approving and declining, so the two cannot race.
-func (p *Prompt) awaitApproval() error {
+// readRequests alone decides between approving and declining, so the two cannot race.
+func (p *Prompt) readRequests() {
 	for requests := json.NewDecoder(p.conn); ; {
 		var r request
 		if err := requests.Decode(&r); errors.Is(err, os.ErrDeadlineExceeded) {
-			return errExpired
+			p.lose(errExpired)
+			return
 		} else if err != nil {
-			return errWithdrawn
+			p.lose(errWithdrawn)
+			return
 		}
-		q := p.pending.Load()
-		if q == nil {
-			continue
-		}
-		_ = p.extend(q) // if the socket is broken, the next read fails
-		if r.Answer == nil {
-			continue
-		}
-		err := i18n.Errorf("not approved: the answer is not for plan %s", q.plan)
-		if r.Answer.Plan == q.plan {
-			err = q.check(r.Answer.Words)
-		}
-		_ = send(p.conn, event{Approved: err == nil, Rejected: i18n.ErrorText(err)}) // likewise
-		if err == nil {
-			return nil
-		}
+		p.handle(r)
+	}
+}
+
+// lose records that the console is gone. That ends the command, unless it is running an approved plan.
+func (p *Prompt) lose(why error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.lost = why; p.pending != nil || !p.approvedAny {
+		p.decline(why)
+	}
+}
+
+func (p *Prompt) handle(r request) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	q := p.pending
+	if q == nil {
+		return
+	}
+	_ = p.extend(q) // if the socket is broken, the next read fails
+	if r.Answer == nil {
+		return
+	}
+	err := i18n.Errorf("not approved: the answer is not for plan %s", q.plan)
+	if r.Answer.Plan == q.plan {
+		err = q.check(r.Answer.Words)
+	}
+	_ = send(p.conn, event{Approved: err == nil, Rejected: i18n.ErrorText(err)}) // likewise
+	if err == nil {
+		_ = p.conn.SetReadDeadline(time.Time{}) // likewise
+		p.pending, p.approvedAny = nil, true
+		close(q.approved)
 	}
 }
 

@@ -76,3 +76,21 @@ func TestPrompt(t *testing.T) {
 		})
 	}
 }
+
+func TestPromptAsksAgainAfterALongRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, err := ask(t, func(c net.Conn) {
+			_ = send(c, request{&Answer{"p1", []string{"yes"}}})
+			time.Sleep(2*WaitLimit + time.Second)
+			_ = send(c, request{&Answer{"p1", []string{"yes"}}}) // a late click on the first plan
+			time.Sleep(time.Second)
+			_ = send(c, request{&Answer{"p2", nil}})
+		})
+		time.Sleep(2 * WaitLimit)
+		asked := time.Now()
+		second := PromptOf(ctx).Ask(ctx, Proposal{Plan: plan.Plan{ID: "p2"}}, func([]string) error { return nil })
+		if err != nil || second != nil || time.Since(asked) != 2*time.Second {
+			t.Errorf("got %v, and then %v after %s; want both approved, the second by its own answer", err, second, time.Since(asked))
+		}
+	})
+}

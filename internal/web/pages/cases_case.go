@@ -24,12 +24,21 @@ type casePage struct {
 	Mirrors page.Reading[cases.Mirrors]
 	// JobErr is the error of the newest run, if this console started it.
 	JobErr error
+	// Next is the job that has run this case, if it waits for the approval of a further plan.
+	Next *jobs.Job
 }
 
 func (s *casesSection) showCase(r *page.Request) (page.Response, error) {
 	var p casePage
 	name := r.PathValue("case")
-	job := s.approvedJob(r, name) // read before the case, which is final once the job has ended
+	var job jobs.State // read before the case, which is final once the job has ended
+	if j := s.jobs.Find(r.Cluster.ID, func(j *jobs.Job) bool { return slices.Contains(j.State().Ran, name) }); j != nil {
+		if job = j.State(); job.Waiting() {
+			p.Next = j
+		} else if job.Proposal.Plan.Case != name {
+			job = jobs.State{} // it has gone on to another case
+		}
+	}
 	local, err := cases.Local(r.Cluster.Workflow(), name)
 	if err != nil {
 		return page.Response{}, err
@@ -50,15 +59,6 @@ func (s *casesSection) showCase(r *page.Request) (page.Response, error) {
 		p.JobErr = job.Err
 	}
 	return page.Response{Title: p.Title(), Template: "case.html", Data: p, Busy: status.Running}, nil
-}
-
-// approvedJob returns the state of the job that ran a case, or the zero State.
-func (s *casesSection) approvedJob(r *page.Request, name string) jobs.State {
-	ranIt := func(j *jobs.Job) bool { return j.State().Approved && j.State().Proposal.Plan.Case == name }
-	if j := s.jobs.Find(r.Cluster.ID, ranIt); j != nil {
-		return j.State()
-	}
-	return jobs.State{}
 }
 
 // State returns the color of the case. Unlike the list, the page knows what the whole incident has lost.
