@@ -24,8 +24,8 @@ type casePage struct {
 	Mirrors page.Reading[cases.Mirrors]
 	// JobErr is the error of the newest run, if this console started it.
 	JobErr error
-	// Next is the job that has run this case, if it waits for the approval of a further plan.
-	Next *jobs.Job
+	// Further is the job that has run this case, if it waits for the approval of a further plan.
+	Further *jobs.Job
 }
 
 func (s *casesSection) showCase(r *page.Request) (page.Response, error) {
@@ -34,7 +34,7 @@ func (s *casesSection) showCase(r *page.Request) (page.Response, error) {
 	var job jobs.State // read before the case, which is final once the job has ended
 	if j := s.jobs.Find(r.Cluster.ID, func(j *jobs.Job) bool { return slices.Contains(j.State().Ran, name) }); j != nil {
 		if job = j.State(); job.Waiting() {
-			p.Next = j
+			p.Further = j
 		} else if job.Proposal.Plan.Case != name {
 			job = jobs.State{} // it has gone on to another case
 		}
