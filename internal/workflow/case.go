@@ -3,6 +3,8 @@ package workflow
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
+	"encoding/hex"
 	"errors"
 	"io/fs"
 	"path/filepath"
@@ -81,7 +83,7 @@ func (w *Workflow) RunCase(ctx context.Context, fleet *rpc.Fleet, c Case) (r Res
 		return r, err
 	}
 	if c.DryRun {
-		return r, keepFetched(ctx, fleet, c.Name, r.Plan, true)
+		return r, KeepFetched(ctx, fleet, c.Name, r.Plan, true)
 	}
 	approval, err := c.Approve(ctx, r.Plan)
 	if err != nil {
@@ -97,7 +99,7 @@ func (w *Workflow) RunCase(ctx context.Context, fleet *rpc.Fleet, c Case) (r Res
 			return r, err
 		}
 	}
-	if err := keepFetched(ctx, fleet, c.Name, r.Plan, false); err != nil {
+	if err := KeepFetched(ctx, fleet, c.Name, r.Plan, false); err != nil {
 		return r, err
 	}
 	if c.Save == nil {
@@ -109,9 +111,9 @@ func (w *Workflow) RunCase(ctx context.Context, fleet *rpc.Fleet, c Case) (r Res
 	return w.Finish(ctx, fleet, r, approval, c.Progress)
 }
 
-// keepFetched keeps the files that were copied to the hosts for a plan. Without it, they are removed
+// KeepFetched keeps the files that were copied to the hosts for a plan. Without it, they are removed
 // however the command ends.
-func keepFetched(ctx context.Context, fleet *rpc.Fleet, caseName string, p plan.Plan, forSavedPlan bool) error {
+func KeepFetched(ctx context.Context, fleet *rpc.Fleet, caseName string, p plan.Plan, forSavedPlan bool) error {
 	uses := func(host string) bool {
 		return slices.ContainsFunc(p.Steps, func(s plan.Step) bool { return s.Host == host })
 	}
@@ -129,7 +131,7 @@ func (w *Workflow) Finish(ctx context.Context, fleet *rpc.Fleet, r Result, appro
 	}
 	err := w.execute(ctx, fleet, r.CaseDir, r.Plan, approval, update)
 	done()
-	w.warnOfEvidence(r.CaseDir, evidence.Complete(r.CaseDir))
+	w.WarnOfEvidence(r.CaseDir, evidence.Complete(r.CaseDir))
 	if err != nil {
 		return r, err
 	}
@@ -171,13 +173,13 @@ func (w *Workflow) BeginCase(ctx context.Context, fleet *rpc.Fleet, name string,
 	if err := collection.Preserve(ctx, fleet, s.Facts, caseDir); err != nil {
 		return caseDir, err
 	}
-	w.warnOfEvidence(caseDir, errors.Join(collection.SaveJournals(ctx), evidence.Complete(caseDir)))
+	w.WarnOfEvidence(caseDir, errors.Join(collection.SaveJournals(ctx), evidence.Complete(caseDir)))
 	return caseDir, nil
 }
 
-// warnOfEvidence reports a failure to complete the evidence, if any. What a repair could destroy is
+// WarnOfEvidence reports a failure to complete the evidence, if any. What a repair could destroy is
 // already saved, so no command fails because of it.
-func (w *Workflow) warnOfEvidence(caseDir casefile.Directory, err error) {
+func (w *Workflow) WarnOfEvidence(caseDir casefile.Directory, err error) {
 	if err != nil {
 		w.Progress.Print("the evidence in %s is incomplete: %s", caseDir.Dir, err)
 	}
@@ -228,4 +230,16 @@ func Lock(ctx context.Context, fleet *rpc.Fleet, caseName string) error {
 		}
 	}
 	return cmp.Or(ctx.Err(), err)
+}
+
+// RandomHex returns n random bytes in hexadecimal.
+func RandomHex(n int) string {
+	b := make([]byte, n)
+	_, _ = rand.Read(b) // never fails
+	return hex.EncodeToString(b)
+}
+
+// NewCase generates a name for a new case.
+func NewCase(fleet *rpc.Fleet) string {
+	return casefile.NewName(time.Now(), fleet.Config.Cluster, RandomHex(2))
 }

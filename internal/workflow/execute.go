@@ -20,10 +20,10 @@ func (w *Workflow) execute(ctx context.Context, fleet *rpc.Fleet, caseDir casefi
 	r := run.Runner{Fleet: fleet, Case: caseDir, By: w.By, Accepted: approval, OnUpdate: watch, OnPoint: w.At}
 	seen := seenBy(caseDir)
 	r.After = seen.Cases().LastBegan()
-	isFresh := approval != "" && fleet.Locked() && time.Since(seen.At) < maxFactsAge
+	isFresh := approval != "" && fleet.Locked() && time.Since(seen.At) < MaxFactsAge
 	if p.DependsOnDiagnosis() && !isFresh {
 		r.Recheck = func(ctx context.Context, begun bool) error {
-			_, err := w.Recheck(ctx, fleet, caseDir, p, begun)
+			_, err := w.Guard(ctx, w, fleet, caseDir, p, begun)
 			return err
 		}
 	}
@@ -67,9 +67,9 @@ func explainInterruption(ctx context.Context, caseDir casefile.Directory, p plan
 	return i18n.WithHint(err, "continue with `salvor case resume %s`, or undo with `salvor case rollback %s`", cmdline.QuoteShell(caseDir.Dir), cmdline.QuoteShell(caseDir.Dir))
 }
 
-// maxFactsAge is how old an observation may be when its plan starts, even if the locks were held
+// MaxFactsAge is how old an observation may be when its plan starts, even if the locks were held
 // the whole time. An operator can take a long time to approve, and the cluster may change meanwhile.
-const maxFactsAge = 15 * time.Second
+const MaxFactsAge = 15 * time.Second
 
 // seenBy returns the time and the earlier cases in a case's facts, without decoding the rest. A task has no facts.
 func seenBy(caseDir casefile.Directory) (f cluster.Facts) {

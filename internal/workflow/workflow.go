@@ -1,12 +1,12 @@
-// Package workflow is the core that all operations share: connecting to the hosts, observing and
-// diagnosing them, the lifecycle of a case (RunCase), and recovery (Recover). Every other operation
-// is a package below this one, whose functions take a Workflow.
+// Package workflow is the core that all operations share: connecting to the hosts, observing them, and
+// the lifecycle of a case (RunCase). Each operation is a package below this one, whose functions take a Workflow.
 //
 // Nothing in this layer parses flags or prompts. The caller presents the results and supplies the
 // operator's approval.
 package workflow
 
 import (
+	"context"
 	"io"
 	"os"
 	"os/user"
@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/redact"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -72,6 +73,9 @@ type Workflow struct {
 	NextFlags []string
 	// By identifies the operator or agent in journals and test-restore records.
 	By string
+
+	// Guard is gather.Recheck. It is required to run a recovery, a repair or a rollback.
+	Guard func(ctx context.Context, w *Workflow, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, begun bool) (Observation, error)
 
 	// At is passed to run.Runner. Tests use it to kill or pause the process in the middle of a step.
 	At func(run.Point, plan.StepID)

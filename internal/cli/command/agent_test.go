@@ -27,6 +27,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/remote"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 	"github.com/salvor-project/salvor/test/ports"
 )
@@ -237,7 +238,7 @@ func checkOperator(t *testing.T, cfg cluster.Config) {
 	fleet, err := sess.Workflow().Fleet(cfg)
 	must(t, err)
 	defer fleet.Close()
-	sess.Workflow().ObserveWithIdentity(ctx, fleet)
+	gather.ObserveWithIdentity(ctx, sess.Workflow(), fleet)
 	v, err := backup.OpenVault(cfg, backup.Options{})
 	must(t, err)
 	defer v.Close()

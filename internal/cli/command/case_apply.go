@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 )
 
 // CaseApply returns `salvor case apply`.
@@ -52,10 +53,10 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 				if !p.Task.IsIncident() { // a task's steps check the hosts themselves
 					return p, cases.CheckDeferred(p)
 				}
-				if err := sess.Workflow().FetchAgain(ctx, fleet, directory, p); err != nil {
+				if err := gather.FetchAgain(ctx, sess.Workflow(), fleet, directory, p); err != nil {
 					return p, err
 				}
-				now, err := sess.Workflow().Recheck(ctx, fleet, directory, p, false)
+				now, err := gather.Recheck(ctx, sess.Workflow(), fleet, directory, p, false)
 				loss = p.CurrentLoss(now.Diagnosis)
 				return p, cmp.Or(err, cases.CheckDeferred(p))
 			},

@@ -9,6 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
+	"github.com/salvor-project/salvor/internal/workflow/recovery"
 )
 
 // CasePlan returns `salvor case plan`.
@@ -43,7 +45,7 @@ plan uses a backup from the vault, that backup is fetched to a member's host.`,
 		}
 		defer fleet.Close()
 		var fetchedTo string
-		r, err := sess.Workflow().Recover(c.Context(), fleet, workflow.Recovery{Case: workflow.Case{DryRun: true}, Source: source,
+		r, err := recovery.Once(c.Context(), sess.Workflow(), fleet, recovery.Options{Case: workflow.Case{DryRun: true}, Request: gather.Request{Source: source},
 			Diagnosed: func(s workflow.Observation) error { fetchedTo = s.StagedAt; return nil }})
 		if err != nil {
 			return explainNoPlan(sess, err, source)

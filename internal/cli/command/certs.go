@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 )
 
 // certsOptions holds the flags of `salvor cluster certs`.
@@ -68,7 +69,7 @@ func listCerts(sess *session.Session, c *cobra.Command, opts certsOptions) error
 	if sess.UI.Format != "prometheus" { // a collector runs often, and needs the same series each time
 		w := *sess.Workflow()
 		w.Timeout = opts.timeout
-		w.AddWorkers(c.Context(), fleet, "")
+		gather.AddWorkers(c.Context(), &w, fleet, "")
 	}
 	hosts := fleet.Certificates(c.Context(), opts.timeout)
 	if err := c.Context().Err(); err != nil {

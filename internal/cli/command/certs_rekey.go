@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow/certificates"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -40,7 +41,7 @@ func rotateCommand(sess *session.Session, o certificates.Rotation, c *cobra.Comm
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
 		o.Completes = r.Args[0] == "complete"
 		if !o.SAKey {
-			r.AddWorkers(ctx, r.Fleet, r.CaseName)
+			gather.AddWorkers(ctx, r.Workflow, r.Fleet, r.CaseName)
 		}
 		p, r.Files, err = certificates.PlanRotation(ctx, r.Workflow, r.Fleet, o, r.CaseName)
 		return p, err
@@ -76,7 +77,7 @@ new CA.
 			}
 			defer data.Close()
 		}
-		r.AddWorkers(ctx, r.Fleet, r.CaseName)
+		gather.AddWorkers(ctx, r.Workflow, r.Fleet, r.CaseName)
 		p, r.Files, err = certificates.PlanNewCA(ctx, r.Workflow, r.Fleet, data, r.CaseName)
 		if err != nil || data == nil {
 			return p, err

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/certificates"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 )
 
 func renewCommand(sess *session.Session) *cobra.Command {
@@ -58,7 +59,7 @@ func renewCertificates(ctx context.Context, sess *session.Session, fleet *rpc.Fl
 	return caserun.Run(ctx, sess, fleet, workflow.Case{
 		Name: name,
 		Plan: func(ctx context.Context, name string) (plan.Plan, error) {
-			sess.Workflow().AddWorkers(ctx, fleet, name)
+			gather.AddWorkers(ctx, sess.Workflow(), fleet, name)
 			return certificates.PlanRenewal(ctx, sess.Workflow(), fleet, within, "", name)
 		},
 		Approve: approve,

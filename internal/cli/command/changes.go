@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/history"
 )
 
@@ -129,7 +130,7 @@ func runChanges(ctx context.Context, sess *session.Session, s *changeSelection) 
 	var incomplete error
 	listsFiles := fleet.Config.Managed == nil && s.namespace == "" && len(s.objects) == 0 && s.rewind == ""
 	if listsFiles {
-		facts = sess.Workflow().ObserveWithIdentity(ctx, fleet).Facts
+		facts = gather.ObserveWithIdentity(ctx, sess.Workflow(), fleet).Facts
 	}
 	for _, h := range facts.Hosts {
 		all.Hosts = append(all.Hosts, HostChanges{h.Name, h.LastKnownGood(), h.Node.Setup.Value.AllChanges()})

@@ -16,7 +16,6 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // demoRunner runs failure scenarios, each on its own copy of a template cluster.
@@ -195,7 +194,7 @@ func (p *scenarioRun) recover(ctx context.Context) error {
 		flag = "--accept-loss " + approval.AcceptLoss
 	}
 	fmt.Fprintln(operator.UI.Err, "\n$ salvor recover", flag)
-	err = recoverWith(ctx, &operator, fleet, approval, workflow.Recovery{})
+	err = recoverWith(ctx, &operator, fleet, approval)
 	p.recordCase(operator.Cases)
 	return err
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 )
 
 // diagnoseOptions holds the flags of `salvor diagnose`.
@@ -91,9 +92,9 @@ func diagnoseHosts(ctx context.Context, sess *session.Session, opts diagnoseOpti
 	}
 	defer fleet.Close()
 	if opts.watch {
-		return watchDiagnosis(ctx, sess, opts, func() workflow.Observation { return sess.Workflow().ObserveWithIdentity(ctx, fleet) })
+		return watchDiagnosis(ctx, sess, opts, func() workflow.Observation { return gather.ObserveWithIdentity(ctx, sess.Workflow(), fleet) })
 	}
-	err = showDiagnosis(sess, sess.Workflow().Diagnose(ctx, fleet), opts)
+	err = showDiagnosis(sess, gather.Diagnose(ctx, sess.Workflow(), fleet), opts)
 	if opts.save {
 		return cmp.Or(opts.observe.Save(ctx, sess), err)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/daemon/ups"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/power"
 )
 
@@ -65,7 +66,7 @@ planned restart.`,
 	c.Flags().BoolVar(&o.Force, "force", false, "shut down all hosts that respond, despite warnings and failures")
 	addGraceFlag(c, &o.Grace)
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		foundWorkers := r.AddWorkers(ctx, r.Fleet, r.CaseName) > 0
+		foundWorkers := gather.AddWorkers(ctx, r.Workflow, r.Fleet, r.CaseName) > 0
 		if foundWorkers {
 			sess.UI.Noticef("The workers that were found will be added to %s, because `salvor cluster power on` cannot find them while the cluster is off.", sess.ConfigFile())
 		}
@@ -107,7 +108,7 @@ PodDisruptionBudgets are not checked. Run "kubectl drain" first if you need that
 		}
 		isUnlisted := func(name string) bool { return !slices.Contains(r.Fleet.Config.ClusterHosts(), name) }
 		if workers || slices.ContainsFunc(r.Args, isUnlisted) {
-			r.AddWorkers(ctx, r.Fleet, r.CaseName)
+			gather.AddWorkers(ctx, r.Workflow, r.Fleet, r.CaseName)
 		}
 		if workers {
 			r.Args = slices.DeleteFunc(r.Fleet.Config.ClusterHosts(), r.Fleet.Config.IsControlPlane)

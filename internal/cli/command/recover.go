@@ -15,6 +15,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
+	"github.com/salvor-project/salvor/internal/workflow/recovery"
 )
 
 // Recover returns `salvor recover`.
@@ -58,61 +60,23 @@ until you resume them. See "salvor workloads quarantine --help".`,
 		if err != nil {
 			return err
 		}
-		return recoverCluster(c.Context(), sess, observe, approval, workflow.Recovery{Source: source})
+		return recoverCluster(c.Context(), sess, observe, approval, gather.Request{Source: source})
 	}
 	return c
 }
 
-// recoverCluster runs a recovery on the cluster that the flags select. If a repair uncovers another cause,
-// it goes on with the plan for that one.
-func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Observe, approval caserun.Approval, r workflow.Recovery) error {
+// recoverCluster runs a recovery on the cluster that the flags select.
+func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Observe, approval caserun.Approval, r gather.Request) error {
 	cfg, err := observe.Load(ctx, sess, flags.ForRepair)
 	if err != nil {
 		return err
 	}
 	var kept string
-	var last *attempt
-	for {
-		fleet, fleetErr := sess.Workflow().Fleet(cfg)
-		if fleetErr != nil {
-			return fleetErr
-		}
-		r.Name = workflow.NewCase(fleet)
-		r.Prepare = func(context.Context) error {
-			kept = observe.KeepWithCase(sess, r.Name, fleet.Config)
-			return sess.SaveMoves(cfg.Moves)
-		}
-		a := newAttempt(sess, approval, r, last)
-		if a.run(ctx, fleet); errors.Is(a.err, errNoBetter) {
-			_ = fleet.Close() // the rollback locks the hosts itself
-			undone, err := last.undo(ctx)
-			if err != nil {
-				return err
-			}
-			last, cfg.Inquiry.Tried = nil, append(cfg.Inquiry.Tried, undone...)
-			continue
-		}
-		if unfinished, ok := errors.AsType[workflow.UnfinishedError](a.err); ok {
-			_ = fleet.Close() // the case locks the hosts itself
-			var goesOn bool
-			if goesOn, err = a.resume(ctx, unfinished.Case); !goesOn {
-				break
-			}
-			r.Fresh = true
-			continue
-		}
-		goesOn := a.mayHaveUncoveredCause(ctx)
-		if goesOn {
-			a.showSetback()
-		} else {
-			err = a.finish(ctx, fleet, last)
-		}
-		_ = fleet.Close() // the hosts must not stay locked during a prompt
-		if !goesOn {
-			break
-		}
-		last, r.Tried = a, append(r.Tried, a.diagnosis.Problem())
-	}
+	screen := &recoveryScreen{sess: sess, approval: approval, source: r.Source, prepare: func(name string, planned cluster.Config) error {
+		kept = observe.KeepWithCase(sess, name, planned)
+		return sess.SaveMoves(cfg.Moves)
+	}}
+	err = recovery.Run(ctx, sess.Workflow(), cfg, r, screen)
 	observe.OfferSave(ctx, sess, exit.Code(err) == exit.OK && !approval.Preapproved(), kept)
 	if errors.Is(err, plan.ErrHealthy) { // only salvor.yaml may be out of date
 		return cmp.Or(sess.SaveMoves(cfg.Moves), err)
@@ -120,9 +84,10 @@ func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Ob
 	return err
 }
 
-// recoverWith runs one recovery on a fleet and prints it, for the demo.
-func recoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, approval caserun.Approval, r workflow.Recovery) error {
-	a := newAttempt(sess, approval, r, nil)
-	a.run(ctx, fleet)
-	return a.finish(ctx, fleet, nil)
+// recoverWith makes one attempt on a fleet and prints it, for the demo.
+func recoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, approval caserun.Approval) error {
+	screen := &recoveryScreen{sess: sess, approval: approval}
+	diagnosed := func(seen workflow.Observation) error { screen.Diagnosed(seen); return nil }
+	result, err := recovery.Once(ctx, sess.Workflow(), fleet, recovery.Options{Case: screen.Begin(fleet), Diagnosed: diagnosed})
+	return screen.Finish(ctx, fleet, recovery.Attempt{Result: result, Err: err}, nil)
 }

@@ -16,12 +16,12 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/recovery"
 )
 
 // explainNoPlan adds the next command to the error of a recovery that made no plan.
 func explainNoPlan(sess *session.Session, err error, source cluster.Source) error {
-	var refused *workflow.NoPlanError
+	var refused *recovery.NoPlanError
 	switch {
 	case !errors.As(err, &refused), errors.Is(err, plan.ErrNoQuarantine):
 		return err

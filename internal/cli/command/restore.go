@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 )
 
 // Restore returns `salvor restore`.
@@ -56,7 +56,7 @@ release gets the data from just before the upgrade. Certificates and keys are ke
 		if !source.ReplacesAll() || source.Kind == cluster.SourceVelero {
 			return exit.Usagef("cannot restore etcd from %q: `salvor restore --help` lists the sources", args[0])
 		}
-		return recoverCluster(c.Context(), sess, observe, approval, workflow.Recovery{Source: source, Restore: true, Downgrade: downgrade})
+		return recoverCluster(c.Context(), sess, observe, approval, gather.Request{Source: source, Restore: true, Downgrade: downgrade})
 	}
 	return c
 }

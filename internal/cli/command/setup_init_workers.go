@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 )
 
 // addWorkers implements `salvor setup init --add-workers`.
@@ -20,7 +21,7 @@ func addWorkers(ctx context.Context, sess *session.Session) error {
 	ctx, cancel := limitWorkerSearch(ctx, sess)
 	defer cancel()
 	return sess.WithFleet(func(fleet *rpc.Fleet) error {
-		found, err := sess.Workflow().FindWorkers(ctx, fleet)
+		found, err := gather.FindWorkers(ctx, sess.Workflow(), fleet)
 		if err != nil {
 			return err
 		}

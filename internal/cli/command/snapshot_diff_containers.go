@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -58,7 +59,7 @@ func containerFacts(ctx context.Context, sess *session.Session, name string) (cl
 		return cluster.Facts{}, err
 	}
 	defer fleet.Close()
-	return sess.Workflow().Diagnose(ctx, fleet).Facts, ctx.Err()
+	return gather.Diagnose(ctx, sess.Workflow(), fleet).Facts, ctx.Err()
 }
 
 // runningPods returns the running pods by node name, and warns about hosts whose pods are unknown.

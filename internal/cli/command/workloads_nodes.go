@@ -21,6 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/nodes"
 )
 
@@ -100,7 +101,7 @@ func returnCommand(sess *session.Session) *cobra.Command {
 		Args:  cobra.ExactArgs(1),
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		if _, listed := r.Fleet.Config.Host(r.Args[0]); !listed {
-			r.AddWorkers(ctx, r.Fleet, r.CaseName)
+			gather.AddWorkers(ctx, r.Workflow, r.Fleet, r.CaseName)
 		}
 		return onNode(plan.Return)(ctx, r)
 	})
@@ -118,7 +119,7 @@ func returnCommand(sess *session.Session) *cobra.Command {
 }
 
 func showNodes(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, managed flags.Managed) error {
-	sess.Workflow().AddWorkers(ctx, fleet, "")
+	gather.AddWorkers(ctx, sess.Workflow(), fleet, "")
 	observed, readErr := nodes.Observe(ctx, sess.Workflow(), fleet)
 	if readErr != nil {
 		observed.Together, readErr = nil, i18n.WithHint(readErr, "run `salvor diagnose` to find out what is wrong")

@@ -15,8 +15,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
-	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/aftercare"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 )
 
 // Quarantine returns `salvor workloads quarantine`.
@@ -75,7 +75,7 @@ func showQuarantine(ctx context.Context, sess *session.Session, fleet *rpc.Fleet
 		for _, o := range wave.Objects {
 			lines = append(lines, i18n.New("quarantine.object", "Changed: %s", o))
 		}
-		sess.UI.Items(string(wave.Wave), report.MarkNone, sess.UI.TranslateAll(workflow.LimitNotes(append(lines, wave.Would...))))
+		sess.UI.Items(string(wave.Wave), report.MarkNone, sess.UI.TranslateAll(gather.LimitNotes(append(lines, wave.Would...))))
 	}
 	sess.UI.Items(sess.UI.Sprintf("not suspended"), report.MarkNone, []string{sess.UI.Sprintf("Users, kubelets, workload and service controllers, and these accounts: %s",
 		cmp.Or(strings.Join(s.Free, ", "), "–"))})

@@ -24,6 +24,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/vault/remote"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
 
@@ -116,7 +117,7 @@ func (sess *Session) Workflow() *workflow.Workflow {
 			Fetching: func() func(done, total int64) { return sess.UI.BytesProgress(i18n.Textf("fetching")) },
 		},
 		By: workflow.Operator(), NextFlags: sess.RepeatFlags,
-		At: sess.StepHook,
+		Guard: gather.Recheck, At: sess.StepHook,
 	}
 }
 

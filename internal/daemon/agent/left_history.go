@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 )
 
 // historyCheck is the watcher's last comparison of the cluster with the vault.
@@ -30,7 +31,7 @@ func (x *watcher) checkHistory(ctx context.Context, fleet *rpc.Fleet, seen *work
 	mayHaveGoneBack := d.HasQuorum() && hasChanged
 	if c.previous = d; mayHaveGoneBack || !time.Now().Before(c.next) {
 		c.next = time.Now().Add(time.Minute)
-		if left := x.w.FindLeftBehind(ctx, fleet, x.cfg, *seen); left.OK {
+		if left := gather.FindLeftBehind(ctx, x.w, fleet, x.cfg, *seen); left.OK {
 			c.left, c.next = left, time.Now().Add(slowInterval)
 			if len(left.Value) > 0 {
 				c.next = time.Time{}

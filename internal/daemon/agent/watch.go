@@ -25,6 +25,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/host/peer"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
@@ -89,7 +90,7 @@ func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet, publishStatus func(
 	for pause := time.Duration(0); wait.Sleep(ctx, pause) == nil; pause = pauseUntilTurn(x.cfg, time.Now()) {
 		identity := seen.Facts.Identity // listing a vault is too slow to repeat each time
 		if time.Since(lastSlowCheck) > slowInterval || seen.Diagnosis.Replaced() {
-			identity = x.w.ExpectedIdentity(ctx, x.cfg)
+			identity = gather.ExpectedIdentity(ctx, x.w, x.cfg)
 		}
 		seen.Facts = fleet.Observe(ctx, time.Now(), workflow.DefaultTimeout, observe.HashNone)
 		seen.Facts.Identity = identity

@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/fetch"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/putback"
 	"github.com/salvor-project/salvor/internal/workflow/standby"
 )
@@ -54,7 +55,7 @@ func (h *healer) newestOwnBundle(ctx context.Context, seen workflow.Observation)
 		return bundle.Bundle{}, err
 	}
 	defer v.Close()
-	v.Home = workflow.HomeOf(seen)
+	v.Home = gather.HomeOf(seen)
 	all, err := fetch.BackupsOf(ctx, v, catalog.Cluster{Name: h.cfg.Cluster})
 	if err != nil {
 		return bundle.Bundle{}, err
@@ -145,7 +146,7 @@ func (h *healer) joinMember(ctx context.Context, fleet *rpc.Fleet, need heal.Nee
 		if doubt := heal.RecheckJoin(seen.Facts, seen.Diagnosis, need); !doubt.IsZero() {
 			return plan.Plan{}, doubt.Err()
 		}
-		p, err := h.w.Plan(ctx, fleet, seen, name, cluster.Source{})
+		p, err := gather.Plan(ctx, h.w, fleet, seen, name, cluster.Source{})
 		return p, cmp.Or(err, heal.CheckPlan(h.cfg.Heal, p, h.localHost))
 	}, nil)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/certificates"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/nodes"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
@@ -91,7 +92,7 @@ func (h *healer) attempt(ctx context.Context, need heal.Need) (caseDir casefile.
 // checkIdentity refuses to repair a cluster that has replaced the real one, since that would
 // spread its data over the remaining members. h.cfg has neither the vault nor the identity.
 func (h *healer) checkIdentity(ctx context.Context, f cluster.Facts) error {
-	f.Config.Vault, f.Config.Identity, f.Identity = h.fullConfig.Vault, h.fullConfig.Identity, h.w.ExpectedIdentity(ctx, h.fullConfig)
+	f.Config.Vault, f.Config.Identity, f.Identity = h.fullConfig.Vault, h.fullConfig.Identity, gather.ExpectedIdentity(ctx, h.w, h.fullConfig)
 	if d := diagnose.Diagnose(f); d.Replaced() {
 		return d.Summary.Err()
 	}
@@ -139,6 +140,6 @@ func (h *healer) plan(ctx context.Context, fleet *rpc.Fleet, seen workflow.Obser
 	case cluster.JoinMachine:
 		return h.planFiles(ctx, fleet, seen, name)
 	default:
-		return h.w.Plan(ctx, fleet, seen, name, cluster.Source{})
+		return gather.Plan(ctx, h.w, fleet, seen, name, cluster.Source{})
 	}
 }

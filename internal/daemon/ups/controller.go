@@ -23,6 +23,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 	"github.com/salvor-project/salvor/internal/workflow/power"
 )
@@ -85,7 +86,7 @@ func Follow(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) error
 // warnOfUnlistedNodes tells the operator before a power failure which nodes are not covered. They are not
 // added: salvor.yaml is the approval to switch a host off, and the only way to find it afterwards.
 func (u *controller) warnOfUnlistedNodes(ctx context.Context) {
-	in, err := u.w.Inventory(ctx, u.cfg)
+	in, err := gather.Inventory(ctx, u.w, u.cfg)
 	if err != nil {
 		return // the cluster may be off
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 )
 
 // PlanLift plans lifting the named parts of a quarantine.
@@ -34,18 +35,18 @@ func PlanLift(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, names
 	case len(edits) == 0 && len(notes) > 0:
 		return plan.Plan{}, i18n.Errorf("%w: %s", plan.ErrRefused, notes[0])
 	}
-	return plan.Lift(fleet.Config, h.Name, edits, controllerLeaderHosts(fleet.Config, objects), caseName, workflow.LimitNotes(notes))
+	return plan.Lift(fleet.Config, h.Name, edits, controllerLeaderHosts(fleet.Config, objects), caseName, gather.LimitNotes(notes))
 }
 
 // QuarantineInventory reads the objects that describe a quarantine. If a managed cluster's storage
 // resources cannot be listed, it does without them, but only if nothing except evictions is suspended:
 // lifting another wave can delete volumes, which the plan has to name.
 func QuarantineInventory(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (*inventory.Inventory, error) {
-	in, incomplete := w.Inventory(ctx, cfg)
+	in, incomplete := gather.Inventory(ctx, w, cfg)
 	if incomplete == nil || cfg.Managed == nil {
 		return in, incomplete
 	}
-	in, err := w.NodeInventory(ctx, cfg)
+	in, err := gather.NodeInventory(ctx, w, cfg)
 	if err != nil {
 		return nil, err
 	}

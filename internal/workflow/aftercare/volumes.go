@@ -10,11 +10,12 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 )
 
 // PlanRebind makes the plan that binds a PVC to another disk, which it first creates if to has a snapshot.
 func PlanRebind(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, id string, to volumes.Disk, caseName string) (plan.Plan, error) {
-	objects, h, err := w.LiveInventory(ctx, fleet)
+	objects, h, err := gather.LiveInventory(ctx, w, fleet)
 	if err != nil {
 		return plan.Plan{}, err
 	}
@@ -46,7 +47,7 @@ func PlanRebind(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, id 
 // PlanVelero makes the plan that restores namespaces with Velero. It also returns the notes
 // on each PVC, which are among the plan's warnings.
 func PlanVelero(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, namespaces []string, from string, webhooks bool, caseName string) (plan.Plan, []i18n.Text, error) {
-	objects, h, err := w.LiveInventory(ctx, fleet)
+	objects, h, err := gather.LiveInventory(ctx, w, fleet)
 	if err != nil {
 		return plan.Plan{}, nil, err
 	}

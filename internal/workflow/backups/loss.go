@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/monitor"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
@@ -114,7 +115,7 @@ func openLive(ctx context.Context, fleet *rpc.Fleet, o objects.Options) (*object
 // that was last written.
 func (p Points) openNewest(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, o objects.Options) (*objects.Source, time.Time, error) {
 	if !p.Managed {
-		for _, c := range newestOnHosts(w.Diagnose(ctx, fleet).Diagnosis) {
+		for _, c := range newestOnHosts(gather.Diagnose(ctx, w, fleet).Diagnosis) {
 			quiet := o
 			quiet.Remark = nil // it would only repeat that the member is down
 			s, err := objects.Open(ctx, c.ID, quiet)

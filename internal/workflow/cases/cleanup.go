@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/health"
 	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
@@ -64,10 +65,10 @@ func isOvertaken(ctx context.Context, fleet *rpc.Fleet, c casefile.Case, now wor
 		return true, nil // if the cluster passes verification, it works without the remaining steps
 	}
 	if own.Finished {
-		expected := cmp.Or(workflow.ProgressOf(ctx, fleet, c).Built, c.Plan.Expect.ClusterID)
+		expected := cmp.Or(gather.ProgressOf(ctx, fleet, c).Built, c.Plan.Expect.ClusterID)
 		return expected != 0 && now.Diagnosis.ClusterID.Value != expected, nil
 	}
-	return !workflow.ChangedData(ctx, fleet, c, now).IsZero(), nil
+	return !gather.ChangedData(ctx, fleet, c, now).IsZero(), nil
 }
 
 // verifyCurrentCluster requires that the cluster in salvor.yaml, or else the one in fleet, is healthy, and has not lost its data.
@@ -78,7 +79,7 @@ func verifyCurrentCluster(ctx context.Context, w *workflow.Workflow, fleet *rpc.
 		}
 		defer fleet.Close()
 	}
-	if d := w.Diagnose(ctx, fleet).Diagnosis; d.Replaced() || d.Scenario == diagnose.Rewound {
+	if d := gather.Diagnose(ctx, w, fleet).Diagnosis; d.Replaced() || d.Scenario == diagnose.Rewound {
 		return i18n.WithHint(i18n.Errorf("%w, so nothing was deleted", plan.WithSummary(plan.ErrRefused, d)), "`salvor diagnose` shows what the cluster needs now")
 	}
 	v := health.Verify(ctx, fleet)

@@ -25,6 +25,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/haproxy"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/balancer"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/standby"
 )
 
@@ -59,7 +60,7 @@ func checkIsLatest(caseDir casefile.Directory, p plan.Plan, history cluster.Case
 	}
 	own := casefile.Case{Name: p.Case, Plan: &p, Journal: journal}.Record()
 	if by := cmp.Or(history.SupersededBy(own), history.RebuiltAfter(own)); by != "" {
-		return workflow.Superseded(p.Case, by)
+		return gather.Superseded(p.Case, by)
 	}
 	return nil
 }
@@ -99,7 +100,7 @@ func planRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Direct
 			f.Hosts[i].Reached = cluster.Unknown[cluster.HostInfo]("%v", why)
 		}
 	}
-	current := plan.Current{Facts: now, Progress: workflow.ProgressOf(ctx, fleet, casefile.Case{Plan: &p, Journal: entries})}
+	current := plan.Current{Facts: now, Progress: gather.ProgressOf(ctx, fleet, casefile.Case{Plan: &p, Journal: entries})}
 	undo, err := plan.Rollback(p, f, effects, plan.Choices{Case: followUpName(caseDir, rollbackKind), Current: current})
 	if errors.Is(err, plan.ErrIrreversible) && i18n.Hint(err).IsZero() {
 		err = i18n.WithHint(err, "the cluster is running: `salvor case resume %s` finishes the case and re-enables what it has disabled; `salvor diagnose` shows what the cluster needs now", cmdline.QuoteShell(caseDir.Dir))

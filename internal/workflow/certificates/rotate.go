@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/repair/rotate"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -38,7 +39,7 @@ const (
 // PlanRotation plans one phase of a rotation. It also returns the files that UploadKeys must copy
 // to the hosts.
 func PlanRotation(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, o Rotation, caseName string) (p plan.Plan, r plan.Rekeying, err error) {
-	in, h, err := w.LiveInventory(ctx, fleet)
+	in, h, err := gather.LiveInventory(ctx, w, fleet)
 	if err != nil {
 		return p, r, err
 	}

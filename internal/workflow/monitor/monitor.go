@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 )
 
 // Status is what is known about a cluster.
@@ -48,7 +49,7 @@ func Update(ctx context.Context, w *workflow.Workflow, last Status) (Status, err
 	began := time.Now()
 	s.Case = yieldToCase(ctx, w.Cases, fleet, func(ctx context.Context) {
 		began = time.Now() // waiting for the mirrors puts no load on the cluster
-		s.Observation = withoutHashes(*w).Diagnose(ctx, fleet)
+		s.Observation = gather.Diagnose(ctx, withoutHashes(*w), fleet)
 	})
 	if s.Case.Running {
 		s.Observation = last.Observation

@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/aftercare"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 )
 
 // Observation is one observation of all Kubernetes nodes.
@@ -41,7 +42,7 @@ func Observe(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) (Obser
 	var n Observation
 	var err error
 	var wg sync.WaitGroup
-	wg.Go(func() { n.objects, err = w.Inventory(ctx, fleet.Config) })
+	wg.Go(func() { n.objects, err = gather.Inventory(ctx, w, fleet.Config) })
 	n.signs = askNodes(ctx, w, fleet)
 	wg.Wait()
 	if err != nil {
@@ -84,7 +85,7 @@ func askNodes(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) nodeh
 // observeManaged judges the nodes by what they report to the API. Their private addresses are not
 // probed, because from this machine they may lead nowhere, or to other hosts.
 func observeManaged(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (Observation, error) {
-	objects, err := w.NodeInventory(ctx, cfg)
+	objects, err := gather.NodeInventory(ctx, w, cfg)
 	if err != nil {
 		return Observation{}, err
 	}
@@ -206,7 +207,7 @@ func PlanHold(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, caseN
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	in, err := w.NodeInventory(ctx, fleet.Config)
+	in, err := gather.NodeInventory(ctx, w, fleet.Config)
 	switch {
 	case err != nil:
 		return plan.Plan{}, err

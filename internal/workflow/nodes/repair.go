@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/rotate"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 )
 
 // PlanRepair makes the plan that gives a kubeadm control plane node the keys, kubeconfigs
@@ -40,7 +41,7 @@ func PlanRepair(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, nam
 			why = append(why, i18n.Errorf("%s: %w", source.Name, err))
 			continue
 		}
-		seen := w.Diagnose(ctx, fleet)
+		seen := gather.Diagnose(ctx, w, fleet)
 		if files, err = keepEmptyMemberDown(ctx, seen, host, id.Member, files); err != nil {
 			return p, r, err
 		}

@@ -28,6 +28,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/nodes"
 	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
@@ -58,7 +59,7 @@ func observeForStop(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet,
 			s.Through = h.Name
 		}
 	})
-	in, err := w.Inventory(ctx, cfg)
+	in, err := gather.Inventory(ctx, w, cfg)
 	wg.Wait()
 	if err != nil {
 		in, objections = inventory.New(), append(objections, i18n.New("power.no-pods",
@@ -144,7 +145,7 @@ func classifyPods(s *plan.Shutdown, pods []inventory.Pod, nodes, systemNamespace
 			s.ReadyPods[p.Node] = append(s.ReadyPods[p.Node], p.UID)
 		}
 	}
-	s.Notes = append(s.Notes, workflow.LimitNotes(wontRestart)...)
+	s.Notes = append(s.Notes, gather.LimitNotes(wontRestart)...)
 }
 
 // PlanOff makes the plan that stops the cluster.

@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 	"github.com/salvor-project/salvor/internal/workflow/drills"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/standby"
 )
 
@@ -27,7 +28,7 @@ const auditTimeout = 2 * time.Minute
 
 // Audit grades how well a cluster and its vault are prepared for a disaster.
 func Audit(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) (audit.Audit, error) {
-	now := w.Diagnose(ctx, fleet) // runs first and alone, so that the other queries do not slow it down
+	now := gather.Diagnose(ctx, w, fleet) // runs first and alone, so that the other queries do not slow it down
 	s := audit.Input{Facts: now.Facts, Diagnosis: now.Diagnosis}
 	asking, cancel := timelimit.WithTimeout(ctx, auditTimeout)
 	defer cancel()
@@ -35,7 +36,7 @@ func Audit(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) (audit.A
 	wg.Go(func() {
 		s.Certificates, s.Hosts = fleet.Certificates(asking, workflow.DefaultTimeout), fleet.Audit(asking)
 	})
-	wg.Go(func() { s.Objects = cluster.From(w.Inventory(asking, fleet.Config)) })
+	wg.Go(func() { s.Objects = cluster.From(gather.Inventory(asking, w, fleet.Config)) })
 	wg.Go(func() { s.Backups = cluster.From(auditVault(asking, w, fleet.Config)) })
 	wg.Go(func() { s.Drill = cluster.From(auditDrill(asking, w, fleet.Config)) })
 	if len(fleet.Config.Heal.May) > 0 {

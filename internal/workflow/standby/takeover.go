@@ -21,6 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/balancer"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/nodes"
 )
 
@@ -169,12 +170,12 @@ func (s *Standby) PlanTakeover(ctx context.Context, fleet *rpc.Fleet, caseName s
 	to, _ := s.Own.Host(s.Own.Members[0].Host)
 	path := filepath.Join(to.FetchedPath(), caseName, cluster.ReplayedName(have.At))
 	content := transport.Content{Size: have.Bytes, SHA256: have.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(s.stateDir.Copy(have)) }}
-	if err := s.w.UploadSnapshot(ctx, fleet, to.Name, content, path, func() {}); err != nil {
+	if err := gather.UploadSnapshot(ctx, s.w, fleet, to.Name, content, path, func() {}); err != nil {
 		return plan.Plan{}, err
 	}
 	origin := cluster.SnapshotOrigin{Source: s.stateDir.Copy(have), At: have.At.UTC().Truncate(time.Second), Replayed: true}
 	staged := cluster.StagedFile{Host: to.Name, Path: path, Origin: origin}
-	seen := s.w.Diagnose(ctx, fleet, staged)
+	seen := gather.Diagnose(ctx, s.w, fleet, staged)
 	seen.Takeover = &plan.Takeover{At: have.At, Pools: pools}
 	for _, n := range s.Primary.APIServers() {
 		seen.Takeover.Nodes = append(seen.Takeover.Nodes, n.NodeName())
@@ -182,7 +183,7 @@ func (s *Standby) PlanTakeover(ctx context.Context, fleet *rpc.Fleet, caseName s
 	if _, err := s.w.SaveObservation(caseName, seen); err != nil {
 		return plan.Plan{}, err
 	}
-	return s.w.Plan(ctx, fleet, seen, caseName, staged.Source())
+	return gather.Plan(ctx, s.w, fleet, seen, caseName, staged.Source())
 }
 
 // PlanUnfence makes the plan that lets the primary run again. It refuses if the standby is serving

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/peer"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
 
@@ -63,7 +64,7 @@ func diagnoseBriefly(ctx context.Context, w workflow.Workflow, fleet *rpc.Fleet)
 	ctx, cancel := timelimit.WithTimeout(ctx, w.ObserveTimeout()/4*3)
 	defer cancel()
 	w.Timeout, w.Hashes, w.Progress = w.ObserveTimeout()/2, observe.HashNone, progress.Reporter{}
-	return w.Diagnose(ctx, fleet)
+	return gather.Diagnose(ctx, &w, fleet)
 }
 
 // within returns the result of read, or gives up when ctx is done. A read from a hung network file

@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/login"
 )
 
@@ -152,11 +153,11 @@ func Identify(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (cl
 		return cluster.RecordedIdentity{}, workflow.Observation{}, err
 	}
 	defer fleet.Close()
-	s := w.ObserveWithIdentity(ctx, fleet)
+	s := gather.ObserveWithIdentity(ctx, w, fleet)
 	// Snapshots take long to read, and count only against a cluster that may have just started empty.
 	if id := selection.FoundIdentity(s.Facts); len(places) > 0 && id.KubeSystemUID != "" && id.Revision < cluster.YoungClusterLimit {
 		fleet.Config.Snapshots = places
-		s = w.ObserveWithIdentity(ctx, fleet)
+		s = gather.ObserveWithIdentity(ctx, w, fleet)
 	}
 	return selection.FoundIdentity(s.Facts), s, ctx.Err()
 }

@@ -1,0 +1,109 @@
+package gather
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/needs"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// addUnfinished adds the case that has stopped before its last step to the facts. A recovery continues that case if
+// it can. Otherwise its plan inherits the case's loss.
+func (g *gathering) addUnfinished(ctx context.Context) {
+	record, _ := g.Facts.Cases().Unfinished()
+	c, err := g.readCase(ctx, record)
+	if err != nil {
+		g.Facts.Unfinished = cluster.UnfinishedCase{Name: record.Name, Step: "?", Obstacle: i18n.ErrorText(err)}
+		return
+	}
+	p, done := *c.Plan, ProgressOf(ctx, g.fleet, c)
+	attempts := p.Attempts(done)
+	u := cluster.UnfinishedCase{Name: c.Name, Step: string(casefile.StoppedAt(p, c.Journal)), NeedsOperator: !g.continuesByItself(c, done),
+		Obstacle: ChangedData(ctx, g.fleet, c, g.observation()), Rewind: attempts[len(attempts)-1].Rewind}
+	if p.Source.Stored() {
+		u.LossySource = p.Source.Name()
+	}
+	if p.Task.EditsSetup() && g.Diagnosis.Scenario == diagnose.Healthy {
+		u.Obstacle = i18n.Textf("the cluster works without its remaining steps")
+	}
+	if g.Goal == needs.ForRecovery {
+		u.NeedsOperator = u.NeedsOperator || !g.mayContinue || !g.asksFor(p)
+		g.choices.Attempts, g.Continues = attempts, u.Continues()
+	}
+	if casefile.ChangedHosts(p, c.Journal) || u.Rewind != "" { // otherwise nothing is left of it
+		g.Facts.Unfinished = u
+	}
+}
+
+// addUnverified makes the plan inherit the loss of a rebuild that has run all its steps, but has not passed verification.
+func (g *gathering) addUnverified(ctx context.Context) {
+	record, _ := g.Facts.Cases().RecentRebuild(g.Facts.At)
+	if c, err := g.readCase(ctx, record); err == nil && (c.Verdict == nil || !c.Verdict.Passed) {
+		g.choices.Attempts = c.Plan.Attempts(ProgressOf(ctx, g.fleet, c))
+		g.choices.Attempts[len(g.choices.Attempts)-1].Unverified = true
+	}
+}
+
+// continuesByItself reports whether an unfinished case with unchanged data is the way on. A repair is not,
+// because it says nothing about the outage that the cluster has now.
+func (g *gathering) continuesByItself(c casefile.Case, done plan.Progress) bool {
+	p, last := *c.Plan, c.Journal[len(c.Journal)-1]
+	stepFailed := last.Event == casefile.EventEnded && !last.Interrupted
+	betterSource := c.Diagnosis != nil && p.HasBetterSource(c.Diagnosis.Candidates, g.Diagnosis.Candidates, done)
+	return p.Task == "" && !p.TakesOver() && casefile.ChangedHosts(p, c.Journal) && !stepFailed && !betterSource
+}
+
+// asksFor reports whether the command that is running asks for nothing else than an earlier plan does.
+func (g *gathering) asksFor(p plan.Plan) bool {
+	now, source := g.Facts.Config, g.Source.String()
+	sameSource := g.Source == cluster.Source{} || source == p.Source.ID || source == p.Source.Origin
+	sameMoves := len(now.Moves) == 0 || now.Moves.String() == p.Config.Moves.String()
+	newlyGone := slices.ContainsFunc(now.Hosts, func(h cluster.Host) bool {
+		before, _ := p.Config.Host(h.Name)
+		return h.Gone && !before.Gone
+	})
+	newlyDowngrades := g.Downgrade && p.Downgrade == nil
+	newlyBuildsAll := g.choices.Rebuild == plan.RebuildAll && p.ServesFirst()
+	return sameSource && sameMoves && !newlyGone && !newlyDowngrades && !newlyBuildsAll
+}
+
+// inheritRewind makes a recovery go back to the source of an unfinished restore, if the diagnosis calls for that.
+func (g *gathering) inheritRewind() {
+	rewind := g.Facts.Unfinished.Rewind
+	if g.Goal == needs.ForRecovery && g.Source == (cluster.Source{}) && rewind != "" && g.Diagnosis.Step.Source == rewind {
+		g.Source, g.Rewind = cluster.ParseSource(rewind), true
+	}
+}
+
+// readCase reads a case from its directory, or from a host if that knows more of it. A recovery also stores a
+// case that it finds only on the hosts, because it will continue it or report on it.
+func (g *gathering) readCase(ctx context.Context, record cluster.CaseRecord) (casefile.Case, error) {
+	caseDir, err := casefile.Open(filepath.Join(g.w.Cases, record.Name))
+	isLocal := err == nil
+	if isLocal {
+		if c, err := caseDir.Load(); err == nil && c.Plan != nil && c.Record().Entries >= record.Entries {
+			return c, nil
+		}
+	}
+	i := slices.IndexFunc(g.Facts.Hosts, func(h cluster.HostFacts) bool { return slices.Contains(h.Cases, record) })
+	mirror, err := workflow.ReadMirror(ctx, g.fleet, g.Facts.Hosts[i].Name, record.Name)
+	if err != nil {
+		return casefile.Case{}, err
+	}
+	c, err := mirror.Parse(record.Name)
+	if err == nil && (c.Plan == nil || len(c.Journal) == 0) {
+		err = i18n.Errorf("the mirror of case %s is incomplete", record.Name)
+	}
+	if err == nil && !isLocal && g.Goal == needs.ForRecovery {
+		err = g.w.SaveMirror(record.Name, mirror)
+	}
+	return c, cmp.Or(err, ctx.Err())
+}
