@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -19,11 +20,12 @@ import (
 type Lineage struct {
 	listing Listing
 	home    retention.Home
-	// last is the latest backup that was compared with its own predecessors. It is zero if there is none,
-	// or if Salvor has rebuilt the cluster since.
-	last catalog.Manifest
-	// backups has the cluster's trusted backups, latest first.
+	// backups has the cluster's trusted backups, latest first. If Salvor has built the cluster, they begin with its first.
 	backups []catalog.Entry
+	// last is the latest of them that was compared with its own predecessors, or zero.
+	last catalog.Manifest
+	// recorded has the histories that earlier backups have found to be left behind.
+	recorded []cluster.LeftHistory
 }
 
 // Lineage returns the lineage of the cluster that home describes.
@@ -41,8 +43,16 @@ func (l Listing) Lineage(home retention.Home, builds cluster.Builds) Lineage {
 	})
 	slices.SortStableFunc(own, func(a, b catalog.Entry) int { return b.Manifest.Order().Compare(a.Manifest.Order()) })
 	g := Lineage{listing: l, home: home, backups: own}
-	if approved := isIn(builds.Built, home.ClusterID) && !g.isBackedUp(); !approved {
-		g.last, _ = retention.LastCompared(own)
+	isBuilt := isIn(builds.Built, home.ClusterID)
+	for isBuilt && len(g.backups) > 0 && g.backups[len(g.backups)-1].Manifest.Cluster.ID != home.ClusterID {
+		g.backups = g.backups[:len(g.backups)-1]
+	}
+	g.last = retention.LastCompared(g.backups)
+	for _, r := range retention.Records(own) {
+		wasDecided := isBuilt && g.last.ID == "" && slices.ContainsFunc(builds.Shown, r.Is)
+		if !wasDecided && g.ranHere(g.last) {
+			g.recorded = append(g.recorded, r.LeftHistory)
+		}
 	}
 	return g
 }
@@ -52,45 +62,56 @@ func (g Lineage) isBackedUp() bool {
 	return slices.ContainsFunc(g.backups, func(e catalog.Entry) bool { return e.Manifest.Compared() && e.Manifest.Cluster.ID == g.home.ClusterID })
 }
 
-// ranHere reports whether the last backup is from the cluster's hosts, or may be. If not, the cluster may
-// be a rehearsal.
-func (g Lineage) ranHere() bool {
-	peers := g.last.PeerURLs()
-	return g.last.Cluster.ID == g.home.ClusterID || len(peers) == 0 || cluster.SharesURL(peers, g.home.PeerURLs)
+// ranHere reports whether a backup is from the cluster's hosts, or may be. If not, the cluster may be a rehearsal.
+func (g Lineage) ranHere(m catalog.Manifest) bool {
+	peers := m.PeerURLs()
+	return m.Cluster.ID == g.home.ClusterID || len(peers) == 0 || cluster.SharesURL(peers, g.home.PeerURLs)
 }
 
 // Recorded returns the histories that earlier backups have found to be left behind.
-func (g Lineage) Recorded() []cluster.LeftHistory {
-	if !g.ranHere() {
-		return nil
-	}
-	return slices.Clone(g.last.History.LeftBehind)
-}
+func (g Lineage) Recorded() []cluster.LeftHistory { return slices.Clone(g.recorded) }
 
-// Compare returns Recorded, and the vault's latest history if a serving member does not continue it. After an
-// error it returns only the former.
+// Compare returns Recorded, and the vault's latest histories that a serving member does not continue. After an
+// error the result may lack some.
 func (g Lineage) Compare(ctx context.Context, host *rpc.Host, cfg cluster.Config, member cluster.MemberFacts) ([]cluster.LeftHistory, error) {
-	uid := member.Live.Value.KubeSystemUID.Value
-	if !g.isComparableWith(uid) {
-		return g.Recorded(), nil
-	}
-	end := g.end(ctx)
-	// A copy on other hosts has taken the original's place only if the original had stopped by then.
-	if isSuccessor := uid != "" && end.Until.Before(member.Process.Value.Since); !g.ranHere() && !isSuccessor {
-		return nil, nil
-	}
-	t, err := traceMember(ctx, host, cfg, member.Name, end.request())
-	if err != nil || !end.isLackedBy(t) {
-		return g.Recorded(), err
-	}
-	return append(g.Recorded(), end.LeftHistory), nil
+	return g.compare(ctx, member.Live.Value.KubeSystemUID.Value, member.Process.Value.Since, func(q collect.TraceRequest) (collect.Trace, error) {
+		return traceMember(ctx, host, cfg, member.Name, q)
+	})
 }
 
-// isComparableWith reports whether there is a history of the Kubernetes cluster with a kube-system UID. A
-// cluster that was replaced has a finding of its own.
-func (g Lineage) isComparableWith(uid string) bool {
-	was := g.last.Cluster.KubeSystemUID
-	return g.last.ID != "" && (was == "" || was == uid)
+// compare implements Compare for a member with a kube-system UID. A copy on other hosts has taken the
+// original's place only if that had stopped before the member started.
+func (g Lineage) compare(ctx context.Context, uid string, started time.Time, trace func(collect.TraceRequest) (collect.Trace, error)) (left []cluster.LeftHistory, failed error) {
+	left = g.Recorded()
+	for _, m := range g.latest() {
+		if was := m.Cluster.KubeSystemUID; was != "" && was != uid { // a cluster that was replaced has a finding of its own
+			continue
+		}
+		end, unread := g.end(ctx, m)
+		isSuccessor := uid != "" && end.Until.Before(started)
+		if !g.ranHere(m) && !isSuccessor || slices.ContainsFunc(left, end.Is) {
+			continue
+		}
+		if t, err := trace(end.request()); err == nil && end.isLackedBy(t) {
+			left = append(left, end.LeftHistory)
+		} else {
+			failed = cmp.Or(failed, err, unread)
+		}
+	}
+	return left, failed
+}
+
+// latest returns the backups whose histories the cluster must continue: the last that took writes, and the
+// last that was compared, if that is an earlier one.
+func (g Lineage) latest() (all []catalog.Manifest) {
+	i := slices.IndexFunc(g.backups, func(e catalog.Entry) bool { return e.Manifest.TookWrites() })
+	if i >= 0 && g.backups[i].Manifest.Order().After(g.last.Order()) {
+		all = append(all, g.backups[i].Manifest)
+	}
+	if g.last.ID != "" {
+		all = append(all, g.last)
+	}
+	return all
 }
 
 // historyEnd is the last point of a history in the vault.
@@ -103,15 +124,17 @@ type historyEnd struct {
 	unidentified bool
 }
 
-// end returns the last backup, or else the end of the log or a salvaged backup that has more.
-func (g Lineage) end(ctx context.Context) historyEnd {
-	m, l := g.last, g.listing
-	end := historyEnd{LeftHistory: cluster.LeftHistory{Backup: m.ID, Revision: m.Revision, Until: m.Created}, clusterID: m.Cluster.ID,
+// end returns the point of a backup, or else the end of its log or a salvaged backup that has more. If the end of
+// the log cannot be read, it returns what the listing shows of it, and the error.
+func (g Lineage) end(ctx context.Context, m catalog.Manifest) (end historyEnd, unread error) {
+	l := g.listing
+	end = historyEnd{LeftHistory: cluster.LeftHistory{Backup: m.ID, Revision: m.Revision, Until: m.Created}, clusterID: m.Cluster.ID,
 		entry: cmp.Or(m.History.Entry, catalog.RaftEntry{Index: m.Log.Index}), unidentified: m.Cluster.KubeSystemUID == "" && !g.isBackedUp()}
 	timeline := raftlog.Timeline(m.Log.Timeline)
 	if tail := l.Segments.Of(timeline).Furthest(); tail.Last > max(m.Log.Index, end.entry.Index) {
 		end.Timeline, end.Until, end.entry = m.Log.Timeline, tail.Latest, catalog.RaftEntry{Index: tail.Last}
-		if headers, err := l.Store.Reader(l.Segments, timeline).Headers(ctx, tail.Last); err == nil {
+		headers, err := l.Store.Reader(l.Segments, timeline).Headers(ctx, tail.Last)
+		if unread = err; err == nil {
 			h := headers[len(headers)-1]
 			end.Revision, end.entry = max(end.Revision, h.End().Revision), catalog.RaftEntry{Index: h.Last, Sum: h.Sum}
 		}
@@ -125,7 +148,7 @@ func (g Lineage) end(ctx context.Context) historyEnd {
 			end.LeftHistory = cluster.LeftHistory{Backup: later.ID, Revision: later.Revision, Until: later.Created}
 		}
 	}
-	return end
+	return end, unread
 }
 
 // A snapshot that was restored by hand can be ahead of the vault. A lead of this many revisions without a
@@ -147,7 +170,7 @@ func (e historyEnd) request() collect.TraceRequest {
 func (e historyEnd) isLackedBy(t collect.Trace) bool {
 	sameCluster := t.Live.ClusterID.String() == e.clusterID
 	behind := func(revision int64) bool { return cluster.WithoutBump(revision, e.Revision) < e.Revision }
-	sumDiffers := t.Sum != "" && t.Sum != e.entry.Sum
+	sumDiffers := t.Sum != "" && e.entry.Sum != "" && t.Sum != e.entry.Sum
 	leftTheLog := !sameCluster || sumDiffers || t.Live.Index < e.entry.Index || t.Live.Revision < e.Revision
 	switch {
 	case t.Bumped, cluster.HiddenByBump(t.Start, e.Revision):
@@ -189,27 +212,23 @@ func (a *attempt) recordHistory(ctx context.Context) (left []cluster.LeftHistory
 	home.ClusterID = s.clusterID().String()
 	builds, err := a.builds(ctx)
 	g := a.earlier.Lineage(home, builds)
+	trace := func(q collect.TraceRequest) (collect.Trace, error) {
+		return traceMember(ctx, s.host, a.Fleet.Config, s.member.Name, q)
+	}
+	own, _ := trace(collect.TraceRequest{Entry: catalog.RaftEntry{Index: s.live.AppliedIndex}}) // the digest is optional
+	h.Entry = catalog.RaftEntry{Index: s.live.AppliedIndex, Sum: own.Sum}
 	mayBeApproved := err != nil && g.last.Cluster.ID != home.ClusterID
-	var end historyEnd
-	if g.isComparableWith(a.data.KubeSystemUID) && g.ranHere() {
-		end = g.end(ctx)
+	left, err = g.compare(ctx, a.data.KubeSystemUID, time.Time{}, trace)
+	if a.NewCluster {
+		return left
 	}
-	q := end.request()
-	q.Latest = true
-	t, err := traceMember(ctx, s.host, a.Fleet.Config, s.member.Name, q)
-	if left = g.Recorded(); err == nil && end.Backup != "" && end.isLackedBy(t) {
-		left = append(left, end.LeftHistory)
-	}
-	h.Entry = t.Latest
-	switch {
-	case a.NewCluster:
-	case err != nil, mayBeApproved, a.earlier.unlisted, a.dataErr != nil:
-		h.Uncompared = true // the next backup is compared with an earlier one instead
-	default:
+	// The next backup is then compared with an earlier one too.
+	h.Uncompared = err != nil || mayBeApproved || a.earlier.unlisted || len(a.earlier.Down) > 0 || a.dataErr != nil
+	if !mayBeApproved && a.dataErr == nil {
 		h.LeftBehind = left
-		for _, one := range left {
-			a.Say("warning: %s", one.Text())
-		}
+	}
+	for _, one := range h.LeftBehind {
+		a.Say("warning: %s", one.Text())
 	}
 	return left
 }

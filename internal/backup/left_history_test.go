@@ -61,15 +61,18 @@ func TestLineageInheritsTheRecord(t *testing.T) {
 		builds cluster.Builds
 		stands bool
 	}{
-		"accepted":                      {taken(old, 1, catalog.History{}), old, cluster.Builds{}, false},
-		"accepted with a slow clock":    {taken(old, 9, catalog.History{After: now}), old, cluster.Builds{}, false},
-		"an uncompared backup":          {taken(old, 1, catalog.History{Uncompared: true}), old, cluster.Builds{}, true},
-		"a salvaged backup":             {salvaged, old, cluster.Builds{}, true},
-		"an untrusted backup":           {forged, old, cluster.Builds{}, true},
-		"restored by hand":              {salvaged, rebuilt, cluster.Builds{}, true},
-		"restored by Salvor":            {salvaged, rebuilt, cluster.Builds{Built: built}, false},
-		"that restore was rolled back":  {taken(rebuilt, 1, catalog.History{}), old, cluster.Builds{Built: built, RolledBack: built}, true},
-		"it was built before the event": {salvaged, old, cluster.Builds{Built: []cluster.ID{old}}, true},
+		"accepted":                        {taken(old, 1, catalog.History{Accepted: now}), old, cluster.Builds{}, false},
+		"a backup that missed the record": {taken(old, 1, catalog.History{}), old, cluster.Builds{}, true},
+		"accepted during another backup":  {taken(old, 6, catalog.History{Accepted: now.Add(-6 * time.Hour)}), old, cluster.Builds{}, false},
+		"accepted with a slow clock":      {taken(old, 9, catalog.History{After: now, Accepted: now}), old, cluster.Builds{}, false},
+		"an uncompared backup":            {taken(old, 1, catalog.History{Uncompared: true}), old, cluster.Builds{}, true},
+		"a salvaged backup":               {salvaged, old, cluster.Builds{}, true},
+		"an untrusted backup":             {forged, old, cluster.Builds{}, true},
+		"restored by hand":                {salvaged, rebuilt, cluster.Builds{}, true},
+		"restored by Salvor":              {salvaged, rebuilt, cluster.Builds{Built: built, Shown: record.Manifest.History.LeftBehind}, false},
+		"rebuilt without the vault":       {salvaged, rebuilt, cluster.Builds{Built: built}, true},
+		"that restore was rolled back":    {taken(rebuilt, 1, catalog.History{}), old, cluster.Builds{Built: built, RolledBack: built}, true},
+		"it was built before the event":   {salvaged, old, cluster.Builds{Built: []cluster.ID{old}}, true},
 	} {
 		l := Listing{entries: []catalog.Entry{c.later, record}, listedAt: now}
 		if got := len(l.Lineage(retention.Home{ClusterID: c.runs.String()}, c.builds).Recorded()) > 0; got != c.stands {

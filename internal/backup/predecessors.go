@@ -88,7 +88,8 @@ func (p predecessors) history(cluster catalog.Cluster, now time.Time, accept boo
 		h.Began = newTime
 	}
 	if accept {
-		h.Accepted = newTime
+		// It differs from the last acceptance, and is not before the backup's own place in the order.
+		h.Accepted = slices.MaxFunc([]time.Time{newTime, h.After, h.Accepted.Add(time.Millisecond)}, time.Time.Compare)
 	}
 	return h
 }

@@ -30,6 +30,15 @@ type Observation struct {
 	VaultRevision int64
 }
 
+// WithLeftBehind returns the observation with the result of a comparison with the vault.
+func (o Observation) WithLeftBehind(left cluster.Known[[]cluster.LeftHistory]) Observation {
+	if len(left.Value) > 0 || left.Why != "" {
+		o.Facts.LeftBehind = left
+		o.Diagnosis = diagnose.Diagnose(o.Facts)
+	}
+	return o
+}
+
 // Observe observes the hosts and diagnoses the result. It does not consult the vault.
 func Observe(ctx context.Context, f *rpc.Fleet, budget time.Duration, hashes observe.Hashes) Observation {
 	facts := f.Observe(ctx, time.Now(), budget, hashes)

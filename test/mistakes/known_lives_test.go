@@ -48,6 +48,27 @@ func TestIntegrationKnownLives(t *testing.T) {
 			{Do: "write"},
 			{Do: "ship"},
 		},
+		"recovery-hides-loss-of-rollback": {
+			{Do: "write"},
+			{Do: "lose disk", Members: []int{1, 2}},
+			{Do: "recover", Flag: "printed"},
+			{Do: "follow"},
+			{Do: "write"},
+			{Do: "rollback", Which: 1, Flag: "printed"},
+		},
+		"resume-starts-reverted-disks": {
+			{Do: "write"},
+			{Do: "ship"},
+			{Do: "lose disk"},
+			{Do: "recover", Flag: "printed"},
+			{Do: "write"},
+			{Do: "ship"},
+			{Do: "copy disks"},
+			{Do: "write"},
+			{Do: "ship"},
+			{Do: "revert"},
+			{Do: "resume", Which: 1},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -14,6 +14,9 @@ type Facts struct {
 	Format int `json:"format,omitempty"`
 	// At is when the observation began, by the coordinator's clock.
 	At time.Time `json:"at"`
+	// LeftBehind lists the histories in the vault that the cluster has left without Salvor, and whose loss
+	// no operator has accepted. It is absent if the vault was not queried.
+	LeftBehind Known[[]LeftHistory] `json:"leftBehind,omitzero"`
 	// Config is the content of salvor.yaml at that time.
 	Config Config `json:"config"`
 	// Hosts has one entry per configured host.
@@ -33,9 +36,6 @@ type Facts struct {
 	// Identity is the cluster that the vault's backups or an earlier case belong to. It is absent
 	// if neither was queried, and empty if neither records one.
 	Identity Known[Identity] `json:"identity,omitzero"`
-	// LeftBehind lists the histories in the vault that the cluster has left without Salvor, and whose loss
-	// no operator has accepted. It is absent if the vault was not queried.
-	LeftBehind Known[[]LeftHistory] `json:"leftBehind,omitzero"`
 	// BackupsDown lists the vault targets that did not respond while others did.
 	BackupsDown []string `json:"backupsDown,omitempty"`
 	// RecordedRevision is the highest revision in the vault and in the earlier cases, in any history of
@@ -65,6 +65,8 @@ type HostFacts struct {
 	BuiltClusters []ID `json:"built,omitempty"`
 	// RolledBackClusters lists those of them whose case was rolled back.
 	RolledBackClusters []ID `json:"rolledBack,omitempty"`
+	// ShownHistories lists the histories that had been left behind when the other cases were approved.
+	ShownHistories []LeftHistory `json:"shownHistories,omitempty"`
 	// BuiltRevision is the highest revision at which one of those clusters began.
 	BuiltRevision int64 `json:"builtRevision,omitempty"`
 	// Cases has the latest recoveries and repairs that are mirrored on this host.

@@ -134,11 +134,29 @@ func (h CaseHistory) Unfinished() (CaseRecord, bool) {
 func (h CaseHistory) RecentRebuild(now time.Time) (CaseRecord, bool) {
 	for _, r := range slices.Backward(h.inEffect()) {
 		if !r.Repair {
-			return r, r.Finished && r.BuiltRevision > 0 && now.Sub(r.Began) < 24*time.Hour
+			return r, r.Finished && r.BuiltRevision > 0 && now.Sub(r.Began) < sameIncident
 		}
 	}
 	return CaseRecord{}, false
 }
+
+// RecentRollback returns the last case if it has rolled a rebuild back in the day before now. built is the
+// first revision of the cluster that it has moved aside.
+func (h CaseHistory) RecentRollback(now time.Time) (rollback CaseRecord, built int64) {
+	for _, r := range h {
+		if !r.Repair && !r.isCleanup() {
+			rollback = r
+		}
+	}
+	i := slices.IndexFunc(h, func(r CaseRecord) bool { return r.Name == rollback.Undoes })
+	if i < 0 || !rollback.Finished || now.Sub(rollback.Began) >= sameIncident {
+		return CaseRecord{}, 0
+	}
+	return rollback, h[i].BuiltRevision
+}
+
+// sameIncident is how long after a case an outage may still be the one that it dealt with.
+const sameIncident = 24 * time.Hour
 
 // UnfinishedCase is a case that has stopped before its last step, compared with the hosts as they are now.
 type UnfinishedCase struct {

@@ -19,6 +19,11 @@ type LeftHistory struct {
 	Until time.Time `json:"until"`
 }
 
+// Is reports whether both are the same history. The backup on which a timeline is best replayed can change.
+func (h LeftHistory) Is(other LeftHistory) bool {
+	return h.Timeline == other.Timeline && (h.Backup == other.Backup || h.Timeline != "" && h.Revision == other.Revision)
+}
+
 // Source returns the source with all the data of that history. Unlike vault:newest, it stays the same
 // when the cluster is backed up again.
 func (h LeftHistory) Source() Source {
@@ -41,17 +46,20 @@ type Builds struct {
 	Built []ID `json:"built,omitempty"`
 	// RolledBack has those whose case was rolled back.
 	RolledBack []ID `json:"rolledBack,omitempty"`
+	// Shown has the histories that had been left behind, and that the operator saw when choosing the source of another case.
+	Shown []LeftHistory `json:"shown,omitempty"`
 }
 
 // Add adds what another host knows.
 func (b *Builds) Add(more Builds) {
 	b.Built, b.RolledBack = append(b.Built, more.Built...), append(b.RolledBack, more.RolledBack...)
+	b.Shown = append(b.Shown, more.Shown...)
 }
 
 // Builds returns what all hosts know of the clusters that Salvor has built.
 func (f Facts) Builds() (all Builds) {
 	for _, h := range f.Hosts {
-		all.Add(Builds{h.BuiltClusters, h.RolledBackClusters})
+		all.Add(Builds{h.BuiltClusters, h.RolledBackClusters, h.ShownHistories})
 	}
 	return all
 }

@@ -31,17 +31,15 @@ func (x *watcher) checkHistory(ctx context.Context, fleet *rpc.Fleet, seen *work
 	mayHaveGoneBack := d.HasQuorum() && hasChanged
 	if c.previous = d; mayHaveGoneBack || !time.Now().Before(c.next) {
 		c.next = time.Now().Add(time.Minute)
-		if left := gather.FindLeftBehind(ctx, x.w, fleet, x.cfg, *seen); left.OK {
+		// Without a quorum, only the backups' records can be read, and they may lack what a member has shown.
+		if left := gather.FindLeftBehind(ctx, x.w, fleet, x.cfg, *seen); left.OK && (d.HasQuorum() || len(left.Value) >= len(c.left.Value)) {
 			c.left, c.next = left, time.Now().Add(slowInterval)
 			if len(left.Value) > 0 {
 				c.next = time.Time{}
 			}
 		}
 	}
-	if len(c.left.Value) > 0 {
-		seen.Facts.LeftBehind = c.left
-		seen.Diagnosis = diagnose.Diagnose(seen.Facts)
-	}
+	*seen = seen.WithLeftBehind(c.left)
 }
 
 // isAboutHistory reports whether a finding can come from a history that was left behind.
@@ -60,7 +58,7 @@ func (c historyCheck) alertText(f rules.Finding) i18n.Text {
 // updateLeftBehind sends an alert for each backup of a cluster that has left a history behind, and resolves it
 // after the first that has not. An agent with watch.every leaves that to its watcher.
 func (a *Agent) updateLeftBehind(ctx context.Context, m catalog.Manifest) {
-	if a.config.Watched || !m.Compared() {
+	if a.config.Watched || !m.Compared() && len(m.History.LeftBehind) == 0 {
 		return
 	}
 	key := findingKey(rules.Finding{Code: rules.HistoryRewound, Subject: "etcd"})

@@ -13,15 +13,24 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
-// summary describes the incident in one sentence. Special cases come before the text of the scenario.
+// summary describes the incident. A history that was left behind may be old news, so it follows an outage.
 func summary(v view.Cluster, d Diagnosis) i18n.Text {
-	scenario := d.Scenario
 	if i := slices.IndexFunc(d.Findings, func(f rules.Finding) bool { return f.Code == rules.ClusterReplaced }); i >= 0 {
 		return d.Findings[i].Text
 	}
-	if left := selection.LeftBehind(v); len(left) > 0 {
+	switch left := selection.LeftBehind(v); {
+	case len(left) == 0 || d.Scenario == AllLost: // the operator then chooses among the vault's histories
+		return summaryOfOutage(v, d)
+	case d.Scenario == Rewound || v.QuorumServing:
 		return left[0].Text()
+	default:
+		return i18n.Join([]i18n.Text{summaryOfOutage(v, d), left[0].Text()}, " ")
 	}
+}
+
+// summaryOfOutage is one sentence. Special cases come before the text of the scenario.
+func summaryOfOutage(v view.Cluster, d Diagnosis) i18n.Text {
+	scenario := d.Scenario
 	if f, ok := d.deletedFiles(); ok {
 		return f.Text
 	}

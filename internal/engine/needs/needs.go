@@ -42,7 +42,7 @@ const (
 	Bucket Kind = "bucket"
 	// UnfinishedCase reads the case that has stopped before its last step, and compares it with the hosts.
 	UnfinishedCase Kind = "unfinished-case"
-	// RecentRebuild reads the last rebuild, whose loss a plan must show if that case never passed verification.
+	// RecentRebuild reads the last rebuild or its rollback, whose loss a plan must show if the outage has not ended.
 	RecentRebuild Kind = "recent-rebuild"
 	// SourceExists checks a source for which no plan will be made.
 	SourceExists Kind = "source-exists"
@@ -166,7 +166,8 @@ func (s State) unfinishedCase() Need {
 
 func (s State) recentRebuild() Need {
 	_, found := s.Facts.Cases().RecentRebuild(s.Facts.At)
-	return needIf(found && s.Plan.ID != "" && len(s.Plan.Earlier) == 0, RecentRebuild)
+	_, undone := s.Facts.Cases().RecentRollback(s.Facts.At)
+	return needIf((found || undone > 0) && s.Plan.ID != "" && len(s.Plan.Earlier) == 0, RecentRebuild)
 }
 
 // backupsForCase lists the backups early, because a later one keeps an unfinished case from being resumed.

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
-// Attempt is an unfinished or unverified case that a later plan takes over from.
+// Attempt is an unfinished or unverified case, or a rollback, that a later plan takes over from.
 type Attempt struct {
 	Case string `json:"case"`
 	// Source is where it took the data from, and Loss is the loss that was approved for it.
@@ -18,6 +18,8 @@ type Attempt struct {
 	Replaced bool `json:"replaced,omitempty"`
 	// Unverified is true if it has run all its steps, but has not passed verification.
 	Unverified bool `json:"unverified,omitempty"`
+	// Rollback is true if it has moved the cluster with BuiltRevision aside, and so has brought the outage back.
+	Rollback bool `json:"rollback,omitempty"`
 	// Built and BuiltRevision are the ID and the first revision of the cluster that it has built, if any.
 	Built         cluster.ID `json:"built,omitempty"`
 	BuiltRevision int64      `json:"builtRevision,omitempty"`
@@ -40,9 +42,17 @@ func (b *builder) earlierAttempts() []Attempt {
 	for i, a := range all {
 		hasItsMembers := !source.Stored() && a.Built != 0 && b.diag.ClusterID.Value == a.Built
 		descends := a.BuiltRevision > 0 && source.Reached() >= a.BuiltRevision // every rebuild raises the revision
-		all[i].Replaced = hasItsMembers || descends
+		if all[i].Replaced = hasItsMembers || descends; a.Rollback {
+			all[i].Replaced = a.Replaced || !descends // a later attempt's data descends from neither
+		}
 	}
 	return all
+}
+
+// StartsQuorum reports whether the plan starts a majority of the members.
+func (p Plan) StartsQuorum() bool {
+	starts := slices.DeleteFunc(slices.Clone(p.Steps), func(s Step) bool { return s.Action.Kind() != action.KindStartMember })
+	return len(starts) >= quorumOf(len(p.Config.Members))
 }
 
 // CarriedLosses returns the superseded attempts whose loss has happened, other than those that lost nothing.

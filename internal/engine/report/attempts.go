@@ -10,7 +10,11 @@ import (
 func (o Options) withCarriedLoss(p plan.Plan, mark Mark, own string) (Mark, string) {
 	var parts []string
 	for _, a := range p.CarriedLosses() {
-		parts = append(parts, o.sayf("The earlier case %s has restored %s.", a.Case, a.Source), o.lossText(a.Loss))
+		did := o.sayf("The earlier case %s has restored %s.", a.Case, a.Source)
+		if a.Rollback {
+			did = o.sayf("The earlier case %s has rolled a recovery back.", a.Case)
+		}
+		parts = append(parts, did, o.lossText(a.Loss))
 		if mark != MarkBad {
 			mark = lossMark(a.Loss)
 		}
@@ -30,8 +34,8 @@ func (o Options) withCarriedLoss(p plan.Plan, mark Mark, own string) (Mark, stri
 func (s *screen) supersedes(p plan.Plan) {
 	if warning := DroppedRewind(p); !warning.IsZero() {
 		s.item(MarkWarn, s.o.text(warning))
-	} else if len(p.Earlier) > 0 && !p.Earlier[len(p.Earlier)-1].Unverified {
-		s.item(MarkNone, s.o.sayf("It supersedes the unfinished case %s.", p.Earlier[len(p.Earlier)-1].Case))
+	} else if n := len(p.Earlier); n > 0 && !p.Earlier[n-1].Unverified && !p.Earlier[n-1].Rollback {
+		s.item(MarkNone, s.o.sayf("It supersedes the unfinished case %s.", p.Earlier[n-1].Case))
 	}
 }
 

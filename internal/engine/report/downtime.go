@@ -37,6 +37,9 @@ func (in incident) downtime() (d downtime, found bool) {
 		case n == 0:
 			d.onset, d.downSince = t.onset(), p.Start
 			d.periods = []Period{{cmp.Or(d.onset.at, p.Start), p.End}}
+			if change, isBoot := t.breakingChange(); isBoot && change == d.onset {
+				d.onset = milestone{} // the boot may have been an attempt to end the outage
+			}
 		case d.ended:
 			d.periods = append(d.periods, Period{latest(d.end(), cmp.Or(rolledBack, p.Start)), p.End})
 		default:

@@ -120,7 +120,7 @@ const ownRevisions, expiringRevisions = 2, 100
 
 // hasLaterWrites reports whether a diagnosis shows writes that the cluster has accepted after the incident's cases.
 func (in incident) hasLaterWrites(d diagnose.Diagnosis) bool {
-	if first := in.first(); !first.hadNoQuorum() && !first.stopsServingCluster() {
+	if first := in.first(); !first.hadNoQuorum() && !first.stopsServingCluster() && d.HasQuorum() {
 		return false // an etcd with a quorum gains revisions during an outage too
 	}
 	known := in.highestRevision()

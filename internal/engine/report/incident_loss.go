@@ -49,7 +49,10 @@ type caseLoss struct {
 // earlierLosses returns what the incident had lost before this case's plan, oldest first.
 func (t builder) earlierLosses() (all []caseLoss) {
 	for _, a := range t.retired() {
-		if a.Replaced && !t.incident.has(a.Case) && !t.isOfOtherIncident(a) { // its directory is missing
+		isAddedBelow := slices.ContainsFunc(t.incident, func(b builder) bool {
+			return b.c.Name == a.Case || b.rollback != nil && b.rollback.Name == a.Case
+		})
+		if a.Replaced && !isAddedBelow && !t.isOfOtherIncident(a) { // its directory is missing, or it is a rollback that began the incident
 			all = append(all, caseLoss{name: a.Case, loss: a.Loss, built: a.BuiltRevision})
 		}
 	}

@@ -22,7 +22,8 @@ func (t builder) onset() (last milestone) {
 	if !t.hasDatedFacts() || !t.wasDown() {
 		return last
 	}
-	for _, m := range slices.Concat(t.lastWrites(), []milestone{t.certificateExpiry(), t.breakingChange()}) {
+	change, _ := t.breakingChange()
+	for _, m := range append(t.lastWrites(), t.certificateExpiry(), change) {
 		if m.at.After(last.at) && m.at.Before(t.diagnosis.At) {
 			last = m
 		}
@@ -86,7 +87,7 @@ func (t builder) lastWriteToDisk(above int64) (last milestone) {
 }
 
 // breakingChange returns the last change to the setup of a broken node, or the boot that applied it.
-func (t builder) breakingChange() (last milestone) {
+func (t builder) breakingChange() (last milestone, isBoot bool) {
 	for _, x := range t.diagnosis.Outages {
 		h, _ := t.c.Facts.Host(x.Host)
 		for _, c := range x.Changes {
@@ -95,11 +96,11 @@ func (t builder) breakingChange() (last milestone) {
 				m = milestone{booted, MarkWarn, t.o.sayf("%s booted with a changed setup", x.Host)}
 			}
 			if m.at.After(last.at) {
-				last = m
+				last, isBoot = m, m.at.After(c.At)
 			}
 		}
 	}
-	return last
+	return last, isBoot
 }
 
 // certificateExpiry returns when a certificate expired, if that is the root cause.

@@ -78,9 +78,9 @@ type History struct {
 	Accepted time.Time `json:"accepted,omitzero"`
 	// LeftBehind lists the histories that the cluster has left without Salvor, and whose loss no operator has accepted.
 	LeftBehind []cluster.LeftHistory `json:"left_behind,omitempty"`
-	// Uncompared is true if the cluster could not be compared with the vault, so that LeftBehind is unknown.
+	// Uncompared is true if the cluster could not be compared with all of the vault, so that LeftBehind may lack a history.
 	Uncompared bool `json:"uncompared,omitempty"`
-	// Entry is a raft entry that the cluster had applied when the backup was taken. It is not inherited.
+	// Entry is a raft entry that the cluster had applied before the backup was taken. It is not inherited.
 	Entry RaftEntry `json:"entry,omitzero"`
 	// After is present if the clock was behind an earlier backup's. It is a time just after that backup.
 	After time.Time `json:"after,omitzero"`
@@ -101,7 +101,7 @@ func (m Manifest) Order() time.Time {
 	return m.Created
 }
 
-// Compared reports whether History.LeftBehind is known. That takes a quorum, unless an operator has accepted
+// Compared reports whether History.LeftBehind is complete. That takes a quorum, unless an operator has accepted
 // the cluster with this backup.
 func (m Manifest) Compared() bool {
 	accepts := !m.History.Accepted.Before(m.Order())

@@ -19,8 +19,6 @@ type TraceRequest struct {
 	Revision int64             `json:"revision"`
 	// MinBump is the least lead over Revision that may come from a revision bump, rather than from writes.
 	MinBump int64 `json:"minBump"`
-	// Latest also asks for Trace.Latest.
-	Latest bool `json:"latest,omitempty"`
 }
 
 // Trace is what a serving member shows about where its data comes from.
@@ -34,8 +32,6 @@ type Trace struct {
 	Start int64 `json:"start,omitempty"`
 	// Bumped is true if Start is far ahead of the requested revision, and no key was written in between.
 	Bumped bool `json:"bumped,omitempty"`
-	// Latest is the member's last applied entry. Its Sum is "" if the WAL cannot be read.
-	Latest catalog.RaftEntry `json:"latest,omitzero"`
 }
 
 // TraceHistory compares a serving member with a point in a history. It fails if the member has no quorum.
@@ -54,10 +50,7 @@ func TraceHistory(ctx context.Context, cfg cluster.Config, member string, q Trac
 	}
 	m, _ := cfg.Member(member)
 	wal := memberWAL{m.WAL(), t.Live}
-	if q.Latest {
-		t.Latest = catalog.RaftEntry{Index: t.Live.AppliedIndex, Sum: wal.sum(t.Live.AppliedIndex)}
-	}
-	if q.Entry.Sum != "" {
+	if q.Entry.Index > 0 {
 		t.Sum = wal.sum(q.Entry.Index)
 	}
 	if hasEntry := t.Sum != "" && t.Sum == q.Entry.Sum; hasEntry || q.Revision == 0 {
@@ -120,7 +113,7 @@ func (w memberWAL) startRevision(ctx context.Context, c *etcd.Client) int64 {
 			return 0
 		}
 		if found && now.Modified > earliest && bytes.Equal(now.Value, put.Value) {
-			start, matches = min(start, now.Modified-1), matches+1
+			start, matches = min(start, now.Modified-1-put.after), matches+1
 		}
 		if matches == startMatches {
 			break
@@ -132,15 +125,27 @@ func (w memberWAL) startRevision(ctx context.Context, c *etcd.Client) int64 {
 	return start
 }
 
+// earlyPut is one of the first puts in a WAL.
+type earlyPut struct {
+	walstream.Write
+	// after counts the earlier entries with an unconditional put, each of which has added a revision.
+	after int64
+}
+
 // firstPuts returns the first puts in the entries. It leaves out the keys of the agents and of the API
 // server's compactor, because they try to write values that are already there.
-func firstPuts(entries []walstream.Entry) (puts []walstream.Write) {
+func firstPuts(entries []walstream.Entry) (puts []earlyPut) {
+	var after int64
 	for _, e := range entries {
-		for _, w := range e.Writes() {
+		writes, before := e.Writes(), len(puts)
+		for _, w := range writes {
 			mayRepeat := strings.HasPrefix(string(w.Key), "/salvor/") || string(w.Key) == "compact_rev_key"
 			if !w.Delete && !mayRepeat && len(puts) < startKeys {
-				puts = append(puts, w)
+				puts = append(puts, earlyPut{w, after})
 			}
+		}
+		if len(puts) > before && len(writes) == 1 && writes[0].Guard < 0 {
+			after++
 		}
 	}
 	return puts

@@ -34,6 +34,7 @@ func TestThin(t *testing.T) {
 		}, "0: 5 4 2 1 6"},
 		"its loss was accepted": {func(e []catalog.Entry) {
 			e[1].Manifest.History.LeftBehind = []cluster.LeftHistory{{Backup: e[3].Manifest.ID}}
+			e[0].Manifest.History.Accepted = e[0].Manifest.Created
 		}, "0: 5 4 3 2 1 6"},
 		"idle":     {func(e []catalog.Entry) { e[3].Manifest.Revision = 100 }, "0: 5 4 3 2 1 6"},
 		"replaced": {func(e []catalog.Entry) { e[0].Manifest.Cluster.KubeSystemUID = "new" }, "0 1: 5 4 3 2 6"},

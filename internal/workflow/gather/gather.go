@@ -104,7 +104,7 @@ func (g *gathering) fetch(ctx context.Context, need needs.Need) error {
 	case needs.UnfinishedCase:
 		g.addUnfinished(ctx)
 	case needs.RecentRebuild:
-		g.addUnverified(ctx)
+		g.addRecentLosses(ctx)
 	case needs.Bucket:
 		g.addUploaded(ctx)
 	case needs.SourceExists:

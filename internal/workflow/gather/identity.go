@@ -18,11 +18,7 @@ func ObserveWithIdentity(ctx context.Context, w *workflow.Workflow, f *rpc.Fleet
 	defer listed.close()
 	facts.Identity = listed.identity("")
 	seen := workflow.Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
-	if left := listed.leftBehind(ctx, f, seen); len(left.Value) > 0 {
-		seen.Facts.LeftBehind = left
-		seen.Diagnosis = diagnose.Diagnose(seen.Facts)
-	}
-	return seen
+	return seen.WithLeftBehind(listed.leftBehind(ctx, f, seen))
 }
 
 // ExpectedIdentity returns the identity that a cluster should have, according to its vault or an

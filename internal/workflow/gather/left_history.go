@@ -32,7 +32,7 @@ func (l *listedVault) leftBehind(ctx context.Context, f *rpc.Fleet, seen workflo
 	ctx, cancel := context.WithTimeout(ctx, l.w.ObserveTimeout()/2)
 	defer cancel()
 	lineage := l.Lineage(HomeOf(seen), seen.Facts.Builds())
-	var failed error
+	left, failed := lineage.Recorded(), error(nil)
 	for _, m := range seen.Diagnosis.Members {
 		facts, _ := seen.Facts.Member(m.Name)
 		live := facts.Live.Value
@@ -40,15 +40,14 @@ func (l *listedVault) leftBehind(ctx context.Context, f *rpc.Fleet, seen workflo
 		if err != nil || !live.Linearizable.Value || live.ClusterID != seen.Diagnosis.ClusterID.Value {
 			continue
 		}
-		left, err := lineage.Compare(ctx, host, f.Config, facts)
-		if failed = err; err == nil {
-			return cluster.Is(left)
+		if left, failed = lineage.Compare(ctx, host, f.Config, facts); failed == nil || len(left) > 0 {
+			break
 		}
 	}
-	if left := lineage.Recorded(); len(left) > 0 || failed == nil {
+	if len(left) > 0 {
 		return cluster.Is(left)
 	}
-	return cluster.From[[]cluster.LeftHistory](nil, failed)
+	return cluster.From(left, failed)
 }
 
 // withLeftBehind adds the end of each history that was left behind to the backups, and makes those histories

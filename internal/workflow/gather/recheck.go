@@ -92,11 +92,20 @@ func ChangedData(ctx context.Context, fleet *rpc.Fleet, c casefile.Case, now wor
 	if c.Plan.Task.EditsSetup() && c.Diagnosis != nil && c.Diagnosis.Level.Data == diagnose.D0 && now.Diagnosis.NeedsRecoveryOfData() {
 		return i18n.Textf("etcd has lost data since")
 	}
+	if now.Diagnosis.Scenario == diagnose.Rewound && !explainsTwoHistories(c) {
+		return i18n.Textf("newer data exists than the cluster has")
+	}
 	var seen cluster.Facts // without them, any data counts as unseen
 	if c.Facts != nil {
 		seen = *c.Facts
 	}
 	return c.Plan.ChangedData(seen, now.Facts, now.Diagnosis.Candidates, ProgressOf(ctx, fleet, c))
+}
+
+// explainsTwoHistories reports whether a case has chosen between two histories, or is still replacing one with another.
+func explainsTwoHistories(c casefile.Case) bool {
+	sawBoth := c.Diagnosis == nil || c.Diagnosis.Scenario == diagnose.Rewound
+	return c.Plan.Undoes != "" || !c.Record().Finished && (sawBoth || c.Plan.Expect.BuiltBy != "")
 }
 
 // ProgressOf returns what a case has done. The hosts say which data dirs were moved aside, because a run

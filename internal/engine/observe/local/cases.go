@@ -26,6 +26,8 @@ type mirroredCase struct {
 	movedData, placedData bool
 	// keptMembersData is true if the case rebuilt from the members' own data, so that it gave nothing up.
 	keptMembersData bool
+	// shown has the histories that its diagnosis found to be left behind.
+	shown cluster.Known[[]cluster.LeftHistory]
 }
 
 // mirroredCases is ordered by name, newest first.
@@ -46,6 +48,9 @@ func (h localHost) mirroredCases() (all mirroredCases) {
 		for line := range bytes.Lines(lines) {
 			c.apply(line)
 		}
+		if c.placedData {
+			readFirstFields(filepath.Join(dir, "facts.json"), "config", map[json.Token]any{"leftBehind": &c.shown})
+		}
 		all = append(all, c)
 	}
 	return all
@@ -57,21 +62,24 @@ type planHead struct {
 	source       struct{ Kind string }
 }
 
-// readPlanHead does not read the steps, which can take megabytes.
 func readPlanHead(path string) (head planHead) {
+	readFirstFields(path, "source", map[json.Token]any{"task": &head.task, "undoes": &head.undoes, "source": &head.source})
+	return head
+}
+
+// readFirstFields decodes the fields of a JSON document up to the one named last. What follows can take megabytes.
+func readFirstFields(path, last string, fields map[json.Token]any) {
 	f, err := os.Open(path)
 	if err != nil {
-		return head
+		return
 	}
 	defer f.Close()
-	fields := map[json.Token]any{"task": &head.task, "undoes": &head.undoes, "source": &head.source}
 	d := json.NewDecoder(f)
-	for name, err := d.Token(); err == nil && name != "source"; {
+	for name, err := d.Token(); err == nil && name != last; {
 		if name, err = d.Token(); err == nil {
 			err = d.Decode(cmp.Or(fields[name], any(new(json.RawMessage))))
 		}
 	}
-	return head
 }
 
 // apply adds one line of the journal.
@@ -114,31 +122,26 @@ func (all mirroredCases) records() (out []cluster.CaseRecord) {
 	return out
 }
 
-// builtClusters returns the IDs of the clusters that the cases have built.
-func (all mirroredCases) builtClusters() (ids []cluster.ID) {
+// builds returns the clusters that the cases have built. One counts as rolled back once its rollback has begun.
+func (all mirroredCases) builds() (b cluster.Builds) {
 	for _, c := range all {
-		if c.built != 0 && !slices.Contains(ids, c.built) {
-			ids = append(ids, c.built)
+		if c.built == 0 || slices.Contains(b.Built, c.built) {
+			continue
+		}
+		b.Built = append(b.Built, c.built)
+		if slices.ContainsFunc(all, func(o mirroredCase) bool { return cluster.IsRollbackOf(o.Name, c.Name) }) {
+			b.RolledBack = append(b.RolledBack, c.built)
+		} else {
+			b.Shown = append(b.Shown, c.shown.Value...)
 		}
 	}
-	return ids
-}
-
-// rolledBackClusters returns those of the built clusters whose rollback has at least begun.
-func (all mirroredCases) rolledBackClusters() (ids []cluster.ID) {
-	for _, c := range all {
-		if c.built != 0 && slices.ContainsFunc(all, func(o mirroredCase) bool { return cluster.IsRollbackOf(o.Name, c.Name) }) {
-			ids = append(ids, c.built)
-		}
-	}
-	return ids
+	return b
 }
 
 // Builds returns the clusters that were built by the cases mirrored on a host.
 func Builds(cfg cluster.Config, host string) cluster.Builds {
 	here, _ := localHostOf(cfg, host)
-	all := here.mirroredCases()
-	return cluster.Builds{Built: all.builtClusters(), RolledBack: all.rolledBackClusters()}
+	return here.mirroredCases().builds()
 }
 
 // builtRevision returns the highest first revision of a cluster that was put in place, and so may have served.

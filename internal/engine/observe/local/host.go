@@ -56,14 +56,15 @@ func observe(ctx context.Context, cfg cluster.Config, host, version string, quic
 	}
 	mirrored := sync.OnceValue(func() mirroredCases { return probe.InTime(ctx, nil, here.mirroredCases) })
 	wg.Go(func() {
-		young := func(r *memberState) bool { return r.isYoungCluster(mirrored().builtClusters()) }
+		young := func(r *memberState) bool { return r.isYoungCluster(mirrored().builds().Built) }
 		mayNeedRestore := func() bool { return !allServe(ctx, states) || slices.ContainsFunc(states, young) }
 		found := here.snapshots().Find(ctx, mayNeedRestore)
 		f.Snapshots, f.Copies = found.Snapshots, found.Copies
 	})
 	wg.Go(func() {
-		f.Cases, f.BuiltClusters, f.BuiltRevision = mirrored().records(), mirrored().builtClusters(), mirrored().builtRevision()
-		f.RolledBackClusters = mirrored().rolledBackClusters()
+		builds := mirrored().builds()
+		f.Cases, f.BuiltRevision = mirrored().records(), mirrored().builtRevision()
+		f.BuiltClusters, f.RolledBackClusters, f.ShownHistories = builds.Built, builds.RolledBack, builds.Shown
 	})
 	wg.Go(func() { f.Witnesses = readWitnesses(ctx, cfg, host) })
 	wg.Go(func() {
