@@ -167,12 +167,12 @@ type stepForm struct {
 // lists returns where to find the possible values of fields that are plain strings.
 func lists() map[string]jsondoc.List {
 	return map[string]jsondoc.List{
-		"cluster.APIServer.Layer":   {Begin: "Layer"},
-		"cluster.BackupPlace.Parts": {Begin: "Part"},
-		"diagnose.Advice.Action":    {Begin: "Act"},
-		"cases.Line.State":          {Begin: "state"},
-		"snapshot.KeyLine.Encoding": {Of: reflect.TypeFor[kube.Encoding]()},
-		"demo.ScenarioResult.Watch": {Of: reflect.TypeFor[demo.Watch]()},
+		"cluster.APIServer.Layer":      {Begin: "Layer"},
+		"cluster.BackupPlace.Parts":    {Begin: "Part"},
+		"diagnose.Advice.Action":       {Begin: "Act"},
+		"cases.Line.State":             {Begin: "state"},
+		"command.KeyLine.Encoding":     {Of: reflect.TypeFor[kube.Encoding]()},
+		"command.ScenarioResult.Watch": {Of: reflect.TypeFor[demo.Watch]()},
 	}
 }
 

@@ -35,7 +35,7 @@ func explainNoPlan(sess *session.Session, err error, source cluster.Source) erro
 // the diagnosis, so that standard error is complete by itself.
 func explainRefusal(sess *session.Session, err error, d diagnose.Diagnosis, directory casefile.Directory) error {
 	savedIn := i18n.Textf("the diagnosis is saved in %s", directory.Dir)
-	if errors.Is(err, plan.ErrHealthy) {
+	if errors.Is(err, plan.ErrHealthy) && !d.Continues() {
 		return i18n.WithHint(err, "%s", savedIn)
 	}
 	var lines []i18n.Text

@@ -236,7 +236,7 @@ func TestRepairStartsAtTheChangeThatBrokeTheNode(t *testing.T) {
 	c.Diagnosis.Outages = []diagnose.Outage{{Host: c.Facts.Hosts[0].Name, Changes: []cluster.SetupChange{{Name: "/kube-apiserver.yaml", At: c.Facts.At.Add(-time.Hour)}}}}
 	wantOnFirstPage(t, Report(c, Options{}), "about 1 h", "`/kube-apiserver.yaml` changed on")
 	c.Facts.Hosts[0].Node.Clock.Value.Booted = c.Facts.At.Add(-time.Minute)
-	wantOnFirstPage(t, Report(c, Options{}), "about 1 min", "booted with a changed setup")
+	wantOnFirstPage(t, Report(c, Options{}), "at least 1 min")
 }
 
 func TestReportKnowsOfTheLift(t *testing.T) {

@@ -115,7 +115,7 @@ func testAgreesWithDiagnose(t *testing.T, all map[string]cluster.Facts) {
 					wantInOverview(t, body, "!overview-headline ok")
 				}
 				renews := d.Scenario == diagnose.CertsExpired && d.Next == "salvor cluster certs renew"
-				if offered := strings.Contains(body, `id="plan-recovery"`); d.Next != "salvor case plan" && offered != (d.Next == "salvor recover" || renews) {
+				if offered := strings.Contains(body, `id="plan-recovery"`); d.Next != "salvor case plan" && offered != (d.Next == "salvor recover" || renews || d.Continues()) {
 					t.Errorf("recovery offered: %t, but the next command is %q", offered, d.Next)
 				}
 				wantInOverview(t, body, "!ZgotmplZ", "!%!", "! style=")

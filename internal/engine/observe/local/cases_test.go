@@ -31,7 +31,7 @@ func TestMirroredCases(t *testing.T) {
 		{Name: "3", Began: at, Entries: 2, Repair: true},
 		{Name: "1", Began: at, Entries: 3, Finished: true, BuiltRevision: 1000000080},
 	}
-	if diff := cmp.Diff(want, m.facts().Cases); diff != "" {
+	if diff := cmp.Diff(want, m.mirroredCases().records()); diff != "" {
 		t.Errorf("cases (-want +got):\n%s", diff)
 	}
 }
