@@ -59,6 +59,13 @@ func (v *Vault) KeyState(ctx context.Context, cfg cluster.Config, e catalog.Entr
 	return KeyUnconfirmed
 }
 
+// HasRecoveryKey reports whether a key other than an agent's is known to decrypt a backup.
+func (v *Vault) HasRecoveryKey(ctx context.Context, cfg cluster.Config, e catalog.Entry) bool {
+	keys, err := v.Identities()
+	isOwn := err == nil && len(keys) > 0 && !v.keyIsAgents()
+	return isOwn && v.TryKey(ctx, e, keys) == nil || v.KeyState(ctx, cfg, e) == KeyOutside
+}
+
 // RecordKey records in the vault that the configured key has decrypted a backup, so that a status on
 // another machine knows of it. It reports whether the key is on a control plane node.
 func (v *Vault) RecordKey(ctx context.Context, cfg cluster.Config, m catalog.Manifest) (onNode bool, err error) {
@@ -90,6 +97,8 @@ func (v *Vault) keyFile() string {
 	return path
 }
 
+func (v *Vault) keyIsAgents() bool { return strings.HasPrefix(v.keyFile(), cluster.AgentDir+"/") }
+
 func (v *Vault) keyPlace() string {
 	machine, _ := os.Hostname() // the path alone will do
 	return fmt.Sprintf("%.16x", sha256.Sum256([]byte(machine+":"+v.keyFile())))
@@ -99,7 +108,7 @@ func (v *Vault) keyPlace() string {
 // The backup's peer URLs show that without a salvor.yaml, and for a node that reaches itself over SSH.
 func (v *Vault) keyIsOnNode(cfg cluster.Config, m catalog.Manifest) bool {
 	isLocal := func(h cluster.Host) bool { return cfg.Managed == nil && !cfg.IsRemote(h.Name) }
-	return strings.HasPrefix(v.keyFile(), cluster.AgentDir+"/") || slices.ContainsFunc(cfg.ControlPlanes().Hosts, isLocal) ||
+	return v.keyIsAgents() || slices.ContainsFunc(cfg.ControlPlanes().Hosts, isLocal) ||
 		slices.ContainsFunc(m.PeerURLs(), namesThisMachine)
 }
 

@@ -51,6 +51,9 @@ func TestKeyState(t *testing.T) {
 		if got := open(key).KeyState(t.Context(), cfg, e); got != state {
 			t.Errorf("%s: got state %d, want %d", situation, got, state)
 		}
+		if got := open(key).HasRecoveryKey(t.Context(), cfg, e); got != (state != KeyLost) {
+			t.Errorf("%s: has a recovery key: %t in state %d", situation, got, state)
+		}
 	}
 	record := func(key string, cfg cluster.Config) {
 		_, err := open(key).RecordKey(t.Context(), cfg, e.Manifest)

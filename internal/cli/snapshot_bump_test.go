@@ -19,7 +19,8 @@ func TestIntegrationSnapshotRestoreBumpsKubernetesData(t *testing.T) {
 	snapshot, id := s.snapshot(), s.backUp(exit.OK)
 	restore := func(source, name, flags string) (r datadir.Restored) {
 		args := []string{"snapshot", "restore", source, "--data-dir", filepath.Join(t.TempDir(), "etcd"), "--name", name,
-			"--initial-cluster", "a=http://a:1,b=http://b:1", "--initial-advertise-peer-urls", "http://" + name + ":1"}
+			"--initial-cluster", "a=http://a:1,b=http://b:1", "--initial-advertise-peer-urls", "http://" + name + ":1",
+			"--cases", filepath.Join(t.TempDir(), "cases")} // each is the first restore on its machine
 		s.document(exit.OK, &r, append(args, strings.Fields(flags)...)...)
 		return r
 	}
@@ -39,8 +40,8 @@ func TestIntegrationSnapshotRestoreBumpsKubernetesData(t *testing.T) {
 
 func TestSnapshotRestoredTwiceStartsAboveTheFirstRestore(t *testing.T) {
 	world := objectstest.New(t)
-	snapshot, cases := world.Snapshot(), filepath.Join(t.TempDir(), "cases")
-	restore := func(flags string) (r datadir.Restored) {
+	snapshot := world.Snapshot()
+	restore := func(cases, flags string) (r datadir.Restored) {
 		t.Helper()
 		flags = strings.Replace(flags, "DIR", filepath.Join(t.TempDir(), "out"), 1)
 		result := runInProcess(t, append([]string{"snapshot", "restore", snapshot, "--cases", cases, "-o", "json"}, strings.Fields(flags)...)...)
@@ -56,7 +57,11 @@ func TestSnapshotRestoredTwiceStartsAboveTheFirstRestore(t *testing.T) {
 		all + " --initial-cluster-token t": {}, // each host may run this, and keep its own data dir
 		all + " --bump-revision 0":         {},
 	} {
-		first, second := restore(flags), restore(flags)
+		cases, otherHost := filepath.Join(t.TempDir(), "cases"), filepath.Join(t.TempDir(), "cases")
+		if want.higher {
+			otherHost = cases
+		}
+		first, second := restore(cases, flags), restore(otherHost, flags)
 		if want.higher != (second.Revision > first.Revision) || want.otherCluster != (second.ClusterID != first.ClusterID) {
 			t.Errorf("%s: got %+v and then %+v, want %+v", flags, first, second, want)
 		}
@@ -65,5 +70,27 @@ func TestSnapshotRestoredTwiceStartsAboveTheFirstRestore(t *testing.T) {
 		if cluster.HiddenByBump(second.Revision, world.Newest+1) != bumped || cluster.HiddenByBump(second.Revision, world.Newest) {
 			t.Errorf("%s: got revision %d, want %d plus whole billions", flags, second.Revision, world.Newest)
 		}
+	}
+}
+
+func TestSecondRestoreOfOneMemberAsksForAHigherRevision(t *testing.T) {
+	snapshot, cases := objectstest.New(t).Snapshot(), filepath.Join(t.TempDir(), "cases")
+	restore := func(want int, name string, flags ...string) string {
+		t.Helper()
+		dir := filepath.Join(t.TempDir(), "etcd")
+		result := runInProcess(t, append([]string{"snapshot", "restore", snapshot, "--cases", cases, "--data-dir", dir, "--name", name,
+			"--initial-cluster", "a=http://a:1,b=http://b:1", "--initial-advertise-peer-urls", "http://" + name + ":1"}, flags...)...)
+		if result.code != want || exists(dir) != (want == exit.OK) {
+			t.Fatalf("member %s with %v: got %+v, want exit code %d", name, flags, result, want)
+		}
+		return result.err
+	}
+	restore(exit.OK, "a")
+	restore(exit.OK, "b")
+	for _, bump := range []string{"2000000000", "3000000000"} {
+		if said := restore(exit.Error, "a"); !strings.Contains(said, "every member with --bump-revision "+bump) {
+			t.Errorf("got %q, want a bump of %s", said, bump)
+		}
+		restore(exit.OK, "a", "--bump-revision", bump)
 	}
 }

@@ -178,9 +178,6 @@ func (c *Cluster) member(name string) (memberPorts, bool) {
 func (c *Cluster) initialCluster() string { return cluster.InitialCluster(c.Config().Members) }
 
 // Config returns the cluster's salvor.yaml.
-//
-// The witness is on the second member's host, because that member is never the only survivor. A
-// witness that stopped together with the survivor would prove nothing about later writes.
 func (c *Cluster) Config() cluster.Config {
 	cfg := cluster.Config{
 		Cluster:   "demo",

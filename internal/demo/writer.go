@@ -44,8 +44,6 @@ type Writer struct {
 	active int // workers with a write in progress
 	stats  Stats
 	failed error
-	// lastWrite is when stats.MaxRevision was seen. Unlike stats.LastAck, a pause does not move it.
-	lastWrite time.Time
 }
 
 // Stats summarizes what a Writer has done since it started.
@@ -87,11 +85,10 @@ func (c *Cluster) StartWriter(ctx context.Context) (*Writer, error) {
 	w := &Writer{client: client, codec: codec, ledger: ledger, witnessPath: c.WitnessPath(), stop: stop}
 	w.wake = sync.NewCond(&w.mu)
 	w.stats = Stats{MaxRevision: revision, LastAck: time.Now()}
-	w.lastWrite = w.stats.LastAck
+	w.failed = w.writeWitness()
 	for n := range writeWorkers {
 		w.group.Go(func() { w.recordFailure(newWorker(w, n).run(ctx)) })
 	}
-	w.group.Go(func() { w.recordFailure(w.keepWitness(ctx)) })
 	return w, nil
 }
 
@@ -112,7 +109,7 @@ func ensureNamespace(ctx context.Context, client *clientv3.Client, codec *typed.
 
 const namespaceKey = kube.Root + "namespaces/" + demoNamespace
 
-// Pause returns once no write is in progress and the witness file is up to date. A write that etcd
+// Pause returns once no write is in progress. A write that etcd
 // does not answer is abandoned after its timeout, and retried after Resume.
 func (w *Writer) Pause() error {
 	w.mu.Lock()
@@ -122,7 +119,7 @@ func (w *Writer) Pause() error {
 	}
 	err := w.failed
 	w.mu.Unlock()
-	return errors.Join(err, w.writeWitness())
+	return err
 }
 
 // Resume continues after Pause. The time in between does not count as an outage.
@@ -143,7 +140,7 @@ func (w *Writer) Stop() error {
 	w.wake.Broadcast()
 	w.mu.Unlock()
 	w.group.Wait()
-	return errors.Join(w.failed, w.writeWitness(), w.ledger.close(), w.client.Close())
+	return errors.Join(w.failed, w.ledger.close(), w.client.Close())
 }
 
 // Stats returns the writer's statistics so far.
@@ -217,9 +214,12 @@ func (w *Writer) countAck(revision int64) {
 	defer w.mu.Unlock()
 	now := time.Now()
 	w.stats.LongestPause = max(w.stats.LongestPause, now.Sub(w.stats.LastAck))
-	w.stats.LastAck, w.lastWrite = now, now
+	w.stats.LastAck = now
 	w.stats.Acked++
 	w.stats.MaxRevision = max(w.stats.MaxRevision, revision)
+	if err := w.writeWitness(); w.failed == nil {
+		w.failed = err
+	}
 }
 
 func (w *Writer) updateStats(update func(*Stats)) {

@@ -21,7 +21,7 @@ func TestIntegrationReportListsLostChanges(t *testing.T) {
 	l.lose("m2", "m3")
 	path := filepath.Join(l.snapshots(), "before.db")
 	must(t, os.WriteFile(path, snapshot(t, 3), 0o600))
-	l.salvor("recover", "--accept-loss", "100000", "--source", "snapshot:h-m1:"+path).want(t, 0)
+	l.salvor("recover", "--accept-loss", "unknown", "--source", "snapshot:h-m1:"+path).want(t, 0)
 
 	cases, err := filepath.Glob(filepath.Join(l.cases(), "*", "report.md"))
 	if err != nil || len(cases) != 1 {

@@ -202,7 +202,7 @@ type SnapshotPlace struct {
 	Path string `json:"path" yaml:"path"`
 }
 
-// WitnessPlace is a JSON file {"revision":N,"at":"RFC 3339"} on a host.
+// WitnessPlace is a JSON file {"revision":N,"at":"RFC 3339"} on a host. It may also have "final":true.
 type WitnessPlace struct {
 	Host string `json:"host" yaml:"host"`
 	Path string `json:"path" yaml:"path"`

@@ -345,6 +345,8 @@ type WitnessFacts struct {
 	Revision Known[int64] `json:"revision"`
 	// At is when the revision was recorded.
 	At time.Time `json:"at,omitzero"`
+	// Final is true if the file states that no later write was acknowledged. Any other witness may lag.
+	Final bool `json:"final,omitempty"`
 }
 
 // Content is a fingerprint of all live keys at one revision. It is the same for a db file and for a

@@ -38,7 +38,7 @@ func (a *Approval) AddRestoreCA(c *cobra.Command) {
 // AddFlags adds --yes and --accept-loss.
 func (a *Approval) AddFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&a.Yes, "yes", false, "do not prompt; approves only a plan that loses no data")
-	c.Flags().StringVar(&a.AcceptLoss, "accept-loss", "", "do not prompt; accept this `LOSS`: the number of revisions that the plan counts (more may be lost), or \"unknown\" for any amount")
+	c.Flags().StringVar(&a.AcceptLoss, "accept-loss", "", "do not prompt; accept this `LOSS`: a number of revisions that the loss is known not to exceed, or \"unknown\" for any amount")
 }
 
 // Begin rejects invalid flags before any host is contacted. If the flags approve in advance, the
@@ -60,9 +60,9 @@ func (a Approval) Begin(ui *console.UI) error {
 func (a Approval) Preapproved() bool { return a.Yes || a.AcceptLoss != "" }
 
 // lossConfirmation returns what the operator must type, or pass to --accept-loss, to accept a
-// loss. A loss of zero that is not proven counts as unknown.
+// loss. A count that is only a lower bound is no limit.
 func lossConfirmation(l selection.Loss) string {
-	if unprovenZero := l.NoneKnown() && !l.Proven; !l.Revisions.OK || unprovenZero {
+	if !l.HasLimit() {
 		return "unknown"
 	}
 	return strconv.FormatInt(l.ToAccept(), 10)
@@ -192,7 +192,10 @@ func approvalHint(l selection.Loss) i18n.Text {
 	case l.NoneKnown():
 		return i18n.Textf("no data loss is expected, but that is not proven: to accept the risk, add --accept-loss unknown")
 	}
-	if lossConfirmation(l) == "unknown" {
+	if l.Revisions.OK && !l.HasLimit() {
+		return i18n.Textf("more may be lost than the plan counts: to accept that, add --accept-loss unknown")
+	}
+	if !l.HasLimit() {
 		return i18n.Textf("the amount of data loss is unknown: to accept it, add --accept-loss unknown")
 	}
 	return i18n.Textf("the counted loss is %[1]s {revision|revisions}: to accept it, add --accept-loss %[1]s", lossConfirmation(l))

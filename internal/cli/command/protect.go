@@ -160,7 +160,7 @@ func (o *protectOptions) run(ctx context.Context, sess *session.Session) error {
 			return p, err
 		}
 		if o.remove {
-			return setup.PlanRemoval(r.CaseName)
+			return setup.PlanRemoval(ctx, r.CaseName)
 		}
 		if err := o.askForSettings(ctx, sess.UI, setup.Config); err != nil {
 			return p, err

@@ -55,8 +55,9 @@ a pending downgrade are not.
 For Kubernetes data, the revision is raised by a multiple of 1000000000 and marked as
 compacted, so that clients list again instead of missing writes. For a single member or
 a random token, that multiple grows, so that each restore starts above the last one.
-Members that are restored one by one get the same result. --bump-revision 0 keeps the
-revision and the default token, as etcdutl does.
+Members that are restored one by one get the same result, and a second such restore
+asks for a higher --bump-revision. --bump-revision 0 keeps the revision and the
+default token, as etcdutl does.
 
 vault:BACKUP restores a backup while it is being fetched from the vault in salvor.yaml
 or --target. The data dir appears only after all data is verified. With --compact, the
@@ -233,8 +234,8 @@ func (o *snapshotRestoreOptions) datadirOptions(sess *session.Session, list []da
 	return datadir.RestoreOptions{
 		SkipHashCheck: o.skipHashCheck, Members: list, InitialCluster: o.initialCluster, Token: o.token,
 		BumpRevision: int64(o.bumpRevision), MarkCompacted: o.markCompacted, KubernetesBump: o.kubernetesBump,
-		KubernetesFloor: o.revisionFloor(sess),
-		Compact:         o.compact, Target: datadir.Target(o.targetVersion),
+		KubernetesFloor: o.revisionFloor(sess), KubernetesAbove: o.earlierRevision(sess, list),
+		Compact: o.compact, Target: datadir.Target(o.targetVersion),
 	}
 }
 

@@ -38,7 +38,7 @@ type Observe struct {
 func (s *Observe) AddFlags(c *cobra.Command) {
 	s.AddClusterFlags(c)
 	c.Flags().DurationVar(&s.timeout, "budget", workflow.DefaultTimeout, "timeout for observing all hosts; increase it for very large data dirs")
-	c.Flags().BoolVar(&s.Hash, "hash", false, "compare the members' data by hash at any size (default: only up to 256 MiB, or if a member failed etcd's corruption check); WARNING: blocks writes on each member in turn, for seconds if it has gigabytes")
+	c.Flags().BoolVar(&s.Hash, "hash", false, "compare the members' data by hash at any size (default: only up to 256 MiB, or if a member is missing or failed etcd's corruption check); WARNING: blocks writes on each member in turn, for seconds if it has gigabytes")
 	c.Flags().StringSliceVar(&s.goneHosts, "gone", nil, "hosts that you confirm are lost for good, including their disks; their data counts as lost instead of unknown")
 	c.Flags().StringSliceVar(&s.addressChanges, "readdress", nil, "IP addresses or DNS names that have changed, as OLD=NEW; recover and restore update the hosts, the cluster and salvor.yaml")
 }

@@ -78,3 +78,6 @@ const UntestedDNS = "untested-dns"
 
 // Blocks reports whether a check keeps its verdict from passing, because it failed or has an unknown result.
 func (c Check) Blocks() bool { return c.Result != Passed && c.Result != NotApplicable }
+
+// Unchecked reports whether a check applies and could not be made, although it does not block its verdict.
+func (c Check) Unchecked() bool { return c.Result == NotApplicable && c.Text.Key == "verify.unknown" }

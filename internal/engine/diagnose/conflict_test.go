@@ -251,3 +251,22 @@ func TestWritesThatWereAppliedTwiceCountOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestLastMemberUnderACorruptAlarmMustBeNamed(t *testing.T) {
+	w := stories.Serving().Gone("m2", "m3").NoQuorum("m1").Snapshot(70)
+	w.Member("m1").Live.Value.Alarms = cluster.Is([]cluster.Alarm{{Type: "CORRUPT"}})
+	if _, c := chosen(w); c.Kind == selection.FromSurvivor && !c.NeedsName {
+		t.Errorf("%s is used without being named", c.ID)
+	}
+}
+
+// The WAL may have an entry that a lost leader has acknowledged, and that the member does not know to be committed.
+func TestRunningMemberWithAnUnreadWALProvesNothing(t *testing.T) {
+	w := stories.Serving().Gone("m3").Dead("m1").NoQuorum("m2")
+	w.Member("m2").Disk = cluster.Unknown[cluster.DataDir]("permission denied")
+	for _, c := range diagnose.Diagnose(w.Facts).Candidates {
+		if c.Loss.None() {
+			t.Errorf("%s is proven to lose nothing", c.ID)
+		}
+	}
+}

@@ -26,7 +26,7 @@ func TestTermOutranksIndex(t *testing.T) {
 	}
 }
 
-// No loss is proven by WALs that intersect every quorum, or by a witness that recorded until the end.
+// No loss is proven by WALs that intersect every quorum, or by a witness whose record is final.
 func TestProofOfNoLoss(t *testing.T) {
 	two := stories.Serving().Gone("m1").Dead("m2", "m3")
 	for _, n := range []string{"m2", "m3"} {
@@ -34,9 +34,9 @@ func TestProofOfNoLoss(t *testing.T) {
 		list[2].Learner = true
 	}
 	blinded := unreadableWitness()
-	witness := func(rev int64, before time.Duration) *stories.World {
+	witness := func(rev int64, final bool) *stories.World {
 		w := stories.Serving().Gone("m1", "m2").Dead("m3").Witness(rev)
-		w.Facts.Hosts[0].Witnesses[0].At = w.Facts.At.Add(-before)
+		w.Facts.Hosts[0].Witnesses[0].Final = final
 		return w
 	}
 	for name, x := range map[string]struct {
@@ -45,10 +45,10 @@ func TestProofOfNoLoss(t *testing.T) {
 	}{
 		"one WAL of three":               {stories.Serving().Gone("m2").Dead("m1", "m3").Damaged("m3", cluster.DamageWAL), false},
 		"one WAL of two voters":          {two, true},
-		"a witness to the end":           {witness(80, 0), true},
+		"a final witness":                {witness(80, true), true},
 		"a witness who stopped with it":  {stories.Serving().Gone("m2", "m3").Dead("m1").Witness(80), false},
-		"a witness of yesterday":         {witness(80, 24*time.Hour), false},
-		"a witness who has seen more":    {witness(81, 0), false},
+		"a witness who may lag":          {witness(80, false), false},
+		"a witness who has seen more":    {witness(81, true), false},
 		"a witness who cannot be read":   {blinded, false},
 		"a witness who has seen nothing": {stories.Serving().Gone("m2", "m3").Dead("m1"), false},
 	} {

@@ -2,6 +2,7 @@ package observe
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -15,7 +16,8 @@ type Hashes string
 // The values of Hashes.
 const (
 	// HashSmall asks if every member's data is small enough for the pause to go unnoticed, or if a
-	// member has failed etcd's corruption check. The zero value means the same.
+	// member has failed etcd's corruption check. If a member is missing, it hashes the files of larger ones.
+	// The zero value means the same.
 	HashSmall Hashes = "small"
 	// HashAll always asks.
 	HashAll Hashes = "all"
@@ -34,8 +36,10 @@ const hashTimeout = 5 * time.Second
 // asked one at a time, so that at most one of them is slowed down.
 func collectHashes(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts, wanted Hashes) {
 	lowestRevision, members, largestSize := int64(0), 0, int64(0)
+	id := mostCommonClusterID(f)
 	canHash := func(host int, m *cluster.MemberFacts) bool {
-		return hosts[host].Asker != nil && m.Live.OK && !m.Live.Value.Learner && m.Live.Value.Revision > 0
+		live := m.Live.Value
+		return hosts[host].Asker != nil && m.Live.OK && live.ClusterID == id && !live.Learner && live.Revision > 0
 	}
 	eachMember(f, func(host int, m *cluster.MemberFacts) {
 		if !canHash(host, m) {
@@ -54,6 +58,10 @@ func collectHashes(ctx context.Context, cfg cluster.Config, hosts []Target, f *c
 		wanted = HashAll // the repair depends on whether the serving members agree
 	}
 	skipReason := wanted.skipReason(largestSize)
+	if mayBeCopied := members < len(cfg.Members); mayBeCopied && wanted != HashNone && !skipReason.IsZero() {
+		hashFiles(ctx, cfg, hosts, f, lowestRevision, canHash)
+		return
+	}
 	ctx, giveUp := context.WithCancel(ctx)
 	defer giveUp()
 	eachMember(f, func(host int, m *cluster.MemberFacts) {
@@ -76,6 +84,37 @@ func collectHashes(ctx context.Context, cfg cluster.Config, hosts []Target, f *c
 			}
 		}
 	})
+}
+
+// mostCommonClusterID returns the cluster that most responding members belong to. Any other member will be replaced.
+func mostCommonClusterID(f *cluster.Facts) (id cluster.ID) {
+	count := map[cluster.ID]int{}
+	eachMember(f, func(_ int, m *cluster.MemberFacts) {
+		if own := m.Live.Value.ClusterID; m.Live.OK {
+			if count[own]++; count[own] > count[id] {
+				id = own
+			}
+		}
+	})
+	return id
+}
+
+// FileHasher is an Asker that can hash a running member's db without delaying its writes. Its
+// hashes can be compared only with each other.
+type FileHasher interface {
+	HashFile(ctx context.Context, cfg cluster.Config, member string, revision int64) (cluster.HashKV, error)
+}
+
+// hashFiles compares large members when one is missing, because its replacement would get a copy of the
+// leader's data, and could give a damaged value the majority.
+func hashFiles(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts, revision int64, canHash func(int, *cluster.MemberFacts) bool) {
+	var wg sync.WaitGroup
+	eachMember(f, func(host int, m *cluster.MemberFacts) {
+		if hasher, ok := hosts[host].Asker.(FileHasher); ok && canHash(host, m) {
+			wg.Go(func() { m.Live.Value.CommonHash = cluster.From(hasher.HashFile(ctx, cfg, m.Name, revision)) })
+		}
+	})
+	wg.Wait()
 }
 
 // skipReason returns why the members are not asked, given the size of the largest in bytes. It

@@ -77,3 +77,18 @@ func TestLargeMembersAreNotHashed(t *testing.T) {
 		})
 	}
 }
+
+func (h hashCounter) HashFile(_ context.Context, _ cluster.Config, _ string, revision int64) (cluster.HashKV, error) {
+	return cluster.HashKV{Revision: revision, Hash: 8}, nil
+}
+
+func TestLargeMembersAreComparedBeforeOneIsCopied(t *testing.T) {
+	var asked, alone atomic.Int32
+	large := Target{Asker: hashCounter{3 << 30, &asked, &alone}}
+	f := Gather(t.Context(), cluster.Config{Members: make([]cluster.Member, 3)}, []Target{large, large}, time.Now(), 5*time.Second, HashSmall)
+	for _, h := range f.Hosts {
+		if hash := h.Members[0].Live.Value.CommonHash; hash.Value.Hash != 8 || asked.Load() > 0 {
+			t.Errorf("got %+v after %d requests that block writes, want the hash of the file and none", hash, asked.Load())
+		}
+	}
+}

@@ -57,7 +57,7 @@ func (b *liveRepair) repairLive() {
 	}
 	needs = b.removeResetMembers(toRemove, needs)
 	if len(toReplace)+len(b.membersIn(cluster.StateLearner)) > 0 && b.err == nil {
-		b.err = cmp.Or(b.checkNoTie(), b.checkCanAddMember())
+		b.err = cmp.Or(b.checkNoTie(), b.checkCanAddMember(), b.checkCompared())
 	}
 	for _, m := range toReplace {
 		if b.err == nil {
@@ -81,6 +81,20 @@ func (in *inputs) checkCanAddMember() error {
 		if m.Name != outvotedMember(in.diag) && in.memberFacts(m.Name).Disk.Value.Log.Value.Incomplete {
 			return i18n.Errorf("%w: a new member could miss data, because the WAL of %s does not contain all writes in its db; to rebuild all members, run `%s`",
 				ErrRefused, m.Name, diagnose.RebuildCommand(in.facts, in.diag))
+		}
+	}
+	return nil
+}
+
+// checkCompared refuses to copy a large member whose comparison with the others has failed, unless the operator has
+// chosen the quorum's data. Such a hash can run out of time, which a small one does not.
+func (in *inputs) checkCompared() error {
+	for _, m := range in.membersIn(cluster.StateServing) {
+		live := in.memberFacts(m.Name).Live.Value
+		hasFailed := !live.CommonHash.OK && live.CommonHash.Why != ""
+		if hasFailed && live.DBSize > cluster.LargeDB && in.choices.Source == "" {
+			err := i18n.Errorf("%w: a new member would get a copy of data that was not compared: %s: %s", ErrInsufficientFacts, m.Name, live.CommonHash.Explain())
+			return i18n.WithHint(err, "allow more time with --budget 10m, or copy the data as it is with --source quorum")
 		}
 	}
 	return nil

@@ -52,6 +52,9 @@ func cleanupLoss(p Plan) selection.Loss {
 	if p.has(savesData) {
 		l.Revisions, l.PossibleRevisions, l.Proven = cluster.Unknown[int64]("the saved data of a member is deleted too, and no other member is known to have it"), 0, false
 	}
+	if p.has(keepsLastKey) {
+		l.Revisions, l.Proven = cluster.Unknown[int64]("the agents' key is deleted too, and may be the last key to the backups"), false
+	}
 	if l.None() {
 		return lossless()
 	}

@@ -4,8 +4,15 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
+
+func TestCleanupOfTheLastKeyIsALoss(t *testing.T) {
+	if cleanupLoss(Plan{Loss: lossless(), Warnings: []i18n.Text{LastKeyWarning()}}).None() {
+		t.Error("--yes would delete the last key to the backups")
+	}
+}
 
 func TestCleanupCarriesTheLoss(t *testing.T) {
 	separate, sqlite := lossless(), lossless()

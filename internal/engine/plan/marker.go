@@ -37,6 +37,7 @@ const (
 	restoresUnproven  marker = "undelete.warning.unproven"
 	usesUntrusted     marker = "warning.untrusted"
 	savesData         marker = "warning.data-kept"
+	keepsLastKey      marker = "warning.last-key-kept"
 	standbyCopy       marker = "standby.copy" // the reason for the source, not a warning
 )
 

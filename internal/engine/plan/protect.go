@@ -91,6 +91,12 @@ func eraseReplacedKeys(agents ...Agent) (steps []Step) {
 	return steps
 }
 
+// LastKeyWarning says that a plan keeps the agents' key, although they no longer need it.
+func LastKeyWarning() i18n.Text {
+	return i18n.New(keepsLastKey,
+		"No recovery key is known to decrypt the backups, so agent.key is only moved aside. Save a copy of it before `salvor case cleanup` deletes it.")
+}
+
 // removalWarnings says what removing the agents does to their keys.
 func removalWarnings(agents ...Agent) (warnings []i18n.Text) {
 	has := func(paths []string, name string) bool {
@@ -99,6 +105,8 @@ func removalWarnings(agents ...Agent) (warnings []i18n.Text) {
 	if slices.ContainsFunc(agents, func(a Agent) bool { return has(a.Erase, agentsetup.KeyName) }) {
 		warnings = append(warnings, i18n.New("warning.agent-key-erased",
 			"Afterwards only your recovery key decrypts the backups. Test it first: salvor vault key check --identity KEY"))
+	} else if slices.ContainsFunc(agents, func(a Agent) bool { return has(a.Removable, agentsetup.KeyName) }) {
+		warnings = append(warnings, LastKeyWarning())
 	}
 	if slices.ContainsFunc(agents, func(a Agent) bool {
 		return has(a.Removable, agentsetup.PassphraseName) && !has(a.Erase, agentsetup.PassphraseName)

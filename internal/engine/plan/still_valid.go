@@ -55,7 +55,8 @@ func losesNoMore(approved, current Plan) bool {
 	if !shown.Revisions.OK {
 		return true // any loss was accepted
 	}
-	return loss.Revisions.OK && loss.ToAccept() <= shown.ToAccept() && loss.SeparateWrites <= shown.SeparateWrites && (loss.Proven || !shown.Proven)
+	isAsCertain := (loss.Proven || !shown.Proven) && (loss.HasLimit() || !shown.HasLimit())
+	return loss.Revisions.OK && loss.ToAccept() <= shown.ToAccept() && loss.SeparateWrites <= shown.SeparateWrites && isAsCertain
 }
 
 // CurrentLoss returns what a saved plan loses according to a later diagnosis. That differs from Loss only

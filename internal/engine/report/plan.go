@@ -99,7 +99,7 @@ func (o Options) renderAll(ts []i18n.Text) []string {
 func ApprovalQuestions(p plan.Plan) []i18n.Text {
 	var out []i18n.Text
 	switch {
-	case !p.Loss.Revisions.OK:
+	case !p.Loss.NoneKnown() && !p.Loss.HasLimit():
 		out = append(out, i18n.New("ask.loss-unknown",
 			"To accept an unknown amount of data loss, type unknown or pass --accept-loss unknown. --yes does not answer this."))
 	case !p.Loss.NoneKnown():

@@ -259,7 +259,8 @@ func TestAsks(t *testing.T) {
 		{plan.Plan{Loss: noLoss()}, []string{"ask.once"}},
 		{plan.Plan{Loss: noLoss(), Steps: high}, []string{"ask.once", "ask.irreversible"}},
 		{plan.Plan{Loss: lose(0)}, []string{"ask.unproven"}},
-		{plan.Plan{Loss: lose(7)}, []string{"ask.loss"}},
+		{plan.Plan{Loss: selection.Loss{Revisions: cluster.Is[int64](7), Bounded: true}}, []string{"ask.loss"}},
+		{plan.Plan{Loss: lose(7)}, []string{"ask.loss-unknown"}},
 		{plan.Plan{Loss: selection.Loss{}}, []string{"ask.loss-unknown"}},
 	} {
 		var got []string

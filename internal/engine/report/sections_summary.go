@@ -142,7 +142,8 @@ func (t builder) keyFigures() *Table {
 		tab.Rows = append(tab.Rows, t.lossFigure())
 	}
 	if v := t.c.Verdict; v != nil {
-		count, checks := map[casefile.Outcome]int{}, distinctChecks(*v)
+		checks := slices.DeleteFunc(distinctChecks(*v), func(c casefile.Check) bool { return c.Result == casefile.NotApplicable && !c.Unchecked() })
+		count := map[casefile.Outcome]int{}
 		for _, c := range checks {
 			count[c.Result]++
 		}
@@ -150,7 +151,7 @@ func (t builder) keyFigures() *Table {
 		if v.Passed {
 			mark = MarkGood
 		}
-		passed := fmt.Sprintf("%d / %d", count[casefile.Passed], len(checks)-count[casefile.NotApplicable])
+		passed := fmt.Sprintf("%d / %d", count[casefile.Passed], len(checks))
 		tab.Rows = append(tab.Rows, Row{mark, []string{o.sayf("Checks passed"), passed, timeOfDay(v.At)}})
 	}
 	return tab

@@ -21,12 +21,19 @@ func Verdict(w io.Writer, v casefile.Verdict, o Options) error {
 		text = o.joinSentences(text, o.sayf("Passed: %s.", o.joinWithCommas(names)))
 	}
 	s.item(mark, text)
+	var unchecked []string
 	for _, c := range checks {
-		if c.Name == casefile.NewerKubelets || c.Name == casefile.UntestedDNS || c.Name == casefile.UntestedNetwork {
+		switch name := o.text(checkName(c.Name)); {
+		case c.Name == casefile.NewerKubelets || c.Name == casefile.UntestedDNS || c.Name == casefile.UntestedNetwork:
 			s.item(MarkWarn, o.abridged(c.Text))
-		} else if o.Verbose || c.Result != casefile.Passed && c.Result != casefile.NotApplicable {
-			s.item(checkMark(c.Result), o.labelled(o.text(checkName(c.Name)), o.text(c.Text)))
+		case o.Verbose || c.Blocks():
+			s.item(checkMark(c.Result), o.labelled(name, o.text(c.Text)))
+		case c.Unchecked() && !slices.Contains(unchecked, name):
+			unchecked = append(unchecked, name)
 		}
+	}
+	if len(unchecked) > 0 {
+		s.item(MarkWarn, o.sayf("Not checked: %s. The report says why.", o.joinWithCommas(unchecked)))
 	}
 	if s.err != nil {
 		return i18n.Errorf("write verdict: %w", s.err)

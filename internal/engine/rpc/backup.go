@@ -87,6 +87,18 @@ func (h *Host) HashRunning(ctx context.Context, cfg cluster.Config, member strin
 	return ask[datadir.RecordHash](ctx, h, methodHash, hashParams{h.request(cfg), member, revision})
 }
 
+// HashFile implements observe.FileHasher.
+func (h *Host) HashFile(ctx context.Context, cfg cluster.Config, member string, revision int64) (cluster.HashKV, error) {
+	hash, err := h.HashRunning(ctx, cfg, member, revision)
+	switch {
+	case hash.Compacted:
+		err = i18n.Errorf("a compaction is in progress")
+	case hash.Damaged:
+		err = i18n.Errorf("the db has damaged pages")
+	}
+	return cluster.HashKV{Revision: revision, CompactRevision: hash.CompactRevision, Hash: hash.Sum}, err
+}
+
 func serveHash(ctx context.Context, p hashParams, _ func(transport.Progress)) (any, error) {
 	m, ok := p.Config.Member(p.Member)
 	if !ok {

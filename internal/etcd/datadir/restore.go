@@ -36,6 +36,10 @@ type RestoreOptions struct {
 	// KubernetesFloor repeats KubernetesBump until the revision has as many whole bumps as this one. The
 	// remainder still shows how many writes the source had. An interrupted restore is finished with its own.
 	KubernetesFloor int64 `json:"-"`
+	// KubernetesAbove is the first revision of an earlier restore. A restore with KubernetesBump fails unless it
+	// has more whole bumps.
+	KubernetesAbove int64 `json:"-"`
+
 	// Compact writes only the live keys, as a finished compaction at the latest revision (after the
 	// bump) would leave them, so etcd has nothing to compact at startup. Otherwise all revisions are
 	// kept.

@@ -379,6 +379,10 @@ func (w *restorer) writeDB(ctx context.Context, db *os.File, index *liveIndex, m
 	if w.opts.KubernetesBump > 0 && hasKubernetesObjects(ctx, index) {
 		step := w.opts.KubernetesBump
 		by = step * max(1, w.opts.KubernetesFloor/step-facts.Revision/step)
+		if needed := step * (w.opts.KubernetesAbove/step + 1 - facts.Revision/step); needed > by {
+			err := i18n.Errorf("an earlier restore of this member started at revision %d, and this one would start at %d, so clients could miss writes", w.opts.KubernetesAbove, facts.Revision+by)
+			return i18n.WithHint(err, "restore every member with --bump-revision %d, or with --bump-revision %d if the earlier cluster never ran", needed, by)
+		}
 	}
 	if facts.Revision > math.MaxInt64/2-by {
 		return i18n.Errorf("revision %d cannot be bumped by %d", facts.Revision, by)

@@ -61,11 +61,21 @@ func attach(ctx context.Context, conn net.Conn) (context.Context, func(error, bo
 	go p.readRequests()
 	return context.WithValue(ctx, promptKey{}, p), func(err error, failed bool) {
 		if cause := context.Cause(ctx); errors.Is(cause, errWithdrawn) || errors.Is(cause, errExpired) {
-			err, failed = cause, false
+			failed, err = p.explainDecline(cause)
 		}
 		_ = send(conn, event{Exit: &exitStatus{failed, i18n.ErrorText(err), i18n.Hint(err)}}) // the console may be gone
 		_ = conn.Close()
 	}
+}
+
+// explainDecline returns the result of a command whose last plan was not approved.
+func (p *Prompt) explainDecline(cause error) (failed bool, _ error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.approvedAny {
+		return true, i18n.Errorf("the further plan was not approved; the changes of the earlier plan stay until you roll its case back")
+	}
+	return false, cause
 }
 
 // PromptOf returns the Prompt of a job's context, or nil.

@@ -23,6 +23,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/agentdeploy"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/s3"
+	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
@@ -164,6 +165,9 @@ func (s *Setup) Plan(ctx context.Context, r Request, caseName string) (plan.Plan
 	if err := s.complete(r); err != nil {
 		return plan.Plan{}, err
 	}
+	if s.keepLastKey(ctx) {
+		s.warnings = append(s.warnings, plan.LastKeyWarning())
+	}
 	if s.Config.Managed != nil {
 		return s.planManaged(caseName)
 	}
@@ -200,9 +204,14 @@ func (s *Setup) complete(r Request) error {
 }
 
 // PlanRemoval returns the plan that removes the agents.
-func (s *Setup) PlanRemoval(caseName string) (plan.Plan, error) {
+func (s *Setup) PlanRemoval(ctx context.Context, caseName string) (plan.Plan, error) {
 	for i, a := range s.agents {
 		s.agents[i].Erase = s.disposableKeys(a)
+	}
+	s.keepLastKey(ctx)                                                           // the plan says so itself
+	if len(s.deployed.Files[agentKey]) > 0 && !s.backupsOpenWithoutAgents(ctx) { // a Secret cannot be moved aside
+		return plan.Plan{}, i18n.WithHint(workflow.Refuse([]i18n.Text{i18n.Textf("The agent's Secret may have the last key to the backups.")}),
+			"test your recovery key, or a copy of agent.key from that Secret, with `salvor vault key check --identity KEY`")
 	}
 	if s.Config.Managed != nil {
 		return plan.UnprotectManaged(s.Config, s.agents[0], caseName)

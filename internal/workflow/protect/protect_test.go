@@ -354,3 +354,14 @@ func TestRemovalDeletesNoIrreplaceableKey(t *testing.T) {
 		t.Errorf("on a machine without the keys: got %v, want %v", got, want[:3])
 	}
 }
+
+func TestRemovalKeepsTheKeyIfNoOtherIsKnownToWork(t *testing.T) {
+	s := fresh(t)
+	apply(t, s, Request{})
+	s = again(t, s)
+	s.Config.Vault = nil // so nothing can be tested
+	s.agents[0].Erase = []string{onHosts(agentKey), onHosts(peerKey)}
+	if !s.keepLastKey(t.Context()) || !slices.Equal(s.agents[0].Erase, []string{onHosts(peerKey)}) {
+		t.Errorf("the plan erases %v, want only the peer key", s.agents[0].Erase)
+	}
+}

@@ -98,7 +98,9 @@ func checkSurvival(cfg cluster.Config, members []diagnose.MemberState, b Backup,
 	if cfg.Vault.OnlyReads() && s.AllNodes != Yes {
 		s.Next = nextConfig
 	}
-	s.addKey(key)
+	if s.addKey(key); s.Key != Yes && s.OneNode == Yes && len(cfg.ControlPlanes().Hosts) < 2 {
+		s.OneNode = s.Key // no other node has an agent's key
+	}
 	if s.Key == No { // even the smallest loss needs it
 		s.State = Problem
 	} else if wanted := s.answerFor(s.Wanted); wanted != Yes {

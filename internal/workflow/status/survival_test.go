@@ -110,3 +110,14 @@ func TestStorageServerOnANode(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyNodeDoesNotSurviveWithoutAKeyOutside(t *testing.T) {
+	cfg := twoNodes()
+	cfg.Hosts, cfg.Members, cfg.Vault.Objectives.Survives = cfg.Hosts[:1], cfg.Members[:1], cluster.OneNode
+	for key, want := range map[backup.KeyState]Answer{backup.KeyOutside: Yes, backup.KeyUnconfirmed: NotKnown, backup.KeyLost: No} {
+		s := checkSurvival(cfg, nil, Backup{Copies: []string{"bucket"}}, key, []placement{{target: "bucket", withEtcd: No}})
+		if s.OneNode != want || s.State != want.state() {
+			t.Errorf("key state %d: got %s and %+v, want %s", key, s.OneNode, s.Check, want)
+		}
+	}
+}

@@ -80,7 +80,8 @@ func (s *sources) resolve(d decision) decision {
 			return decision{best: x, needsName: true}
 		}
 		if v.QuorumServing || d.best.wal.Running() { // without a majority, no member is recommended
-			return decision{best: s.all[0]}
+			running := slices.DeleteFunc(slices.Clone(v.Members), func(m view.Member) bool { return !m.Running() })
+			return decision{best: s.all[0], needsName: !v.QuorumServing && len(running) < v.Quorum} // a rebuild would copy its damage
 		}
 	case d.best.Kind == FromQuorum && canReplace:
 	case d.best.Kind == FromQuorum, d.best.Kind == FromDisks:

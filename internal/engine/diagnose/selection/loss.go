@@ -43,6 +43,8 @@ type Loss struct {
 	Forked bool `json:"forked,omitempty"`
 	// Proven is true when no acknowledged write outside this count can exist.
 	Proven bool `json:"proven"`
+	// Bounded is true if Revisions is also an upper bound, because the cluster's last acknowledged revision is known.
+	Bounded bool `json:"bounded,omitempty"`
 	// Doubt explains why the loss is not proven.
 	Doubt *i18n.Text `json:"doubt,omitempty"`
 }
@@ -56,6 +58,9 @@ func (l Loss) NoneKnown() bool { return l.Revisions.OK && l.Revisions.Value == 0
 // ToAccept returns the number of revisions that an approval must cover: the most that the remaining
 // copies show.
 func (l Loss) ToAccept() int64 { return max(l.Revisions.Value, l.PossibleRevisions) }
+
+// HasLimit reports whether at most ToAccept revisions are lost, so that a number can approve the loss.
+func (l Loss) HasLimit() bool { return l.None() || l.Revisions.OK && l.Bounded && !l.NoneKnown() }
 
 // WhileServing returns the loss if the cluster accepts more writes before it is stopped.
 func (l Loss) WhileServing() Loss {
@@ -92,6 +97,8 @@ type evidence struct {
 	unreadPlaces, danglingLinks i18n.Text
 	newestForeign               cluster.BackupFacts
 	idNotBackedUp               bool
+	// knowsEnd is true if no write after the counted revision was acknowledged.
+	knowsEnd bool
 }
 
 func newEvidence(s *sources, d decision) *evidence {
@@ -119,6 +126,9 @@ func newEvidence(s *sources, d decision) *evidence {
 			e.newestForeign = b
 		}
 	}
+	last, isFinal := finalWitness(v)
+	isComplete := func(x *source) bool { return x.Revision.OK && !x.wal.Running() && e.loss(x).Proven }
+	e.knowsEnd = isFinal && last.Revision.Value == e.counted || slices.ContainsFunc(e.members, isComplete)
 	return e
 }
 
@@ -139,6 +149,8 @@ func (e *evidence) loss(x *source) Loss {
 		}
 		doubt = view.FirstText(caveat, e.otherHistoryCaveat(x), e.hiddenBackup(x), e.endOfRecords(x))
 	}
+	mayBeOtherHistory := l.Forked || len(l.OtherHistories) > 0 || x.Kind == FromVault // a backup is read before a plan uses it
+	l.Bounded = e.knowsEnd && l.Revisions.Value > 0 && !mayBeOtherHistory
 	if !doubt.IsZero() {
 		l.Doubt = &doubt
 	}

@@ -162,7 +162,7 @@ func (m *model) observe() (cluster.Facts, map[string]*entry) {
 		host.Copies, stored["copy:nas:/old"] = append(host.Copies, c), d.wal
 	}
 	if e := m.witnessed; e != nil && !m.disks[1].unreachable {
-		w.Facts.Hosts[1].Witnesses = []cluster.WitnessFacts{{Path: "/w", Revision: cluster.Is(e.revision), At: e.at}}
+		w.Facts.Hosts[1].Witnesses = []cluster.WitnessFacts{{Path: "/w", Revision: cluster.Is(e.revision), At: e.at, Final: m.witnessIsFinal}}
 	}
 	w.Facts.Hosts = append(w.Facts.Hosts, host)
 	addBackup := func(b cluster.BackupFacts, e *entry) {

@@ -113,6 +113,7 @@ type model struct {
 	snapshots, backups []*entry
 	ships, hasIdentity bool
 	shipped, witnessed *entry
+	witnessIsFinal     bool
 	// incident is the event that broke raft's assumptions, if any.
 	incident string
 	// hasEmptyEntries adds lease grants and failed transactions, which create no revision.
@@ -260,7 +261,10 @@ func (m *model) suffer(earlier [3]disk) {
 	switch m.incident {
 	case "":
 		if m.oneIn(3) {
-			m.witnessed = last.wal
+			m.witnessed, m.witnessIsFinal = last.wal, m.oneIn(2)
+			if !m.witnessIsFinal && earlier[1].wal != nil { // it lags
+				m.witnessed = earlier[1].wal
+			}
 		}
 	case "revert":
 		for _, i := range affected {

@@ -193,6 +193,16 @@ func (x trial) lostFromIntactDisks(data *entry) (most int64) {
 	return most
 }
 
+// lostAcknowledged returns how many of the writes that a recovery owes are missing from data.
+func (x trial) lostAcknowledged(data *entry) int64 {
+	once := map[*entry]bool{} // several copies have the same write
+	for _, e := range x.owed(data) {
+		once[e] = true
+	}
+	_, lost := lacking(data, slices.Collect(maps.Keys(once)))
+	return lost
+}
+
 // falseStatement returns the first untrue statement about the loss of a usable source, or "".
 func (x trial) falseStatement(candidates []selection.Candidate) string {
 	for _, c := range candidates {
@@ -208,11 +218,13 @@ func (x trial) falseStatement(candidates []selection.Candidate) string {
 			return fmt.Sprintf("the count is no lower bound: %s claims %d, and loses %d", c.ID, c.Loss.Revisions.Value, written)
 		case x.incident == "" && c.Loss.Revisions.Value > 0 && c.Loss.ToAccept() < x.lostFromIntactDisks(data):
 			return fmt.Sprintf("an approval covers too little: %s asks for %d", c.ID, c.Loss.ToAccept())
+		case data != nil && c.Loss.HasLimit() && c.Loss.ToAccept() < x.lostAcknowledged(data):
+			return fmt.Sprintf("the count is no upper bound: %s claims %d", c.ID, c.Loss.ToAccept())
 		case !c.Loss.Proven:
 		case data == nil || x.disk(c.Member).rotten:
 			return "corrupt data is proven complete: " + c.ID
 		default:
-			if _, lost := lacking(data, x.owed(data)); lost > 0 {
+			if x.lostAcknowledged(data) > 0 {
 				return fmt.Sprintf("a proof is false: %s lacks acknowledged writes", c.ID)
 			}
 		}

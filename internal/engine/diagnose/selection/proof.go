@@ -138,40 +138,25 @@ func (s *sources) missingQuorum(x *source) i18n.Text {
 		complete, v.Voters)
 }
 
-// maxWitnessLag is how much older than a survivor's last write a witness's record may be, and still
-// show the revision at the time of the failure.
-const maxWitnessLag = time.Minute
+// maxWitnessAge is how much older than a survivor's last write a final record may be. An older one is left over.
+const maxWitnessAge = time.Minute
 
-// confirmedByWitness reports whether a witness on another host was recording until the failure and
-// saw no revision that the survivor lacks. Both hosts may have failed together, so the witness
-// counts only if the other members could not have formed a quorum without them.
+// confirmedByWitness reports whether a survivor has the last acknowledged revision that a witness states.
 func confirmedByWitness(v view.Cluster, c Candidate) bool {
-	if c.Integrity != Intact || c.Kind != FromSurvivor {
-		return false // a damaged WAL or a borrowed db may not reach the revision that it shows
-	}
+	last, found := finalWitness(v)
+	showsItsRevision := c.Integrity == Intact && c.Kind == FromSurvivor // a damaged WAL or a borrowed db may not reach it
+	return found && showsItsRevision && last.Revision.Value <= c.Reached() && last.At.Add(maxWitnessAge).After(c.At)
+}
+
+// finalWitness returns the highest record that states that no later write was acknowledged. A witness that only
+// records from time to time proves nothing, because the cluster may have gone on without it.
+func finalWitness(v view.Cluster) (last cluster.WitnessFacts, found bool) {
 	for _, h := range v.Facts.Hosts {
-		if h.Name == c.Host || hasQuorumWithout(v, c.Host, h.Name) {
-			continue
-		}
 		for _, w := range h.Witnesses {
-			if w.Revision.OK && w.Revision.Value <= c.Reached() && w.At.Add(maxWitnessLag).After(c.At) {
-				return true
+			if w.Final && w.Revision.OK && w.Revision.Value > last.Revision.Value {
+				last, found = w, true
 			}
 		}
 	}
-	return false
-}
-
-// hasQuorumWithout reports whether the voters on all other hosts can form a quorum.
-func hasQuorumWithout(v view.Cluster, hosts ...string) bool {
-	left := v.Voters
-	for _, m := range v.Members {
-		votes := len(v.MemberList) == 0 || slices.ContainsFunc(v.MemberList, func(e cluster.MemberEntry) bool {
-			return !e.Learner && cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs)
-		})
-		if votes && slices.Contains(hosts, m.Config.Host) {
-			left--
-		}
-	}
-	return left >= v.Quorum
+	return last, found
 }

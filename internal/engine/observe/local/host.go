@@ -322,6 +322,7 @@ func readWitness(path string) cluster.WitnessFacts {
 	var w struct {
 		Revision int64     `json:"revision"`
 		At       time.Time `json:"at"`
+		Final    bool      `json:"final"`
 	}
 	b, err := os.ReadFile(path)
 	if err == nil {
@@ -334,7 +335,7 @@ func readWitness(path string) cluster.WitnessFacts {
 		f.Revision = cluster.Unknown[int64]("read witness: %v", err)
 		return f
 	}
-	f.Revision, f.At = cluster.Is(w.Revision), w.At
+	f.Revision, f.At, f.Final = cluster.Is(w.Revision), w.At, w.Final
 	return f
 }
 

@@ -182,7 +182,8 @@ func isDuplicate(v view.Cluster, m view.Member) bool {
 
 // CountCompleteWALs returns the number of voters whose WALs show what was acknowledged: they can be
 // read to the end and contain every known committed entry. A WAL that lacks such an entry does not
-// count, because it may have been longer once. Copies of one WAL count once.
+// count, because it may have been longer once. Copies of one WAL count once. Nor does the commit
+// index of a running member replace its WAL, which may hold a later entry that a lost leader has acknowledged.
 func CountCompleteWALs(v view.Cluster) int {
 	n, counted := 0, map[cluster.ID]bool{}
 	for _, m := range v.Members {
@@ -190,12 +191,8 @@ func CountCompleteWALs(v view.Cluster) int {
 			continue
 		}
 		last, id := LastCommitted(v, m), m.ID()
-		switch {
-		case id.OK && counted[id.Value]:
-		case m.WALIntact() && WALHasEntry(m, last.Position):
+		if isCopy := id.OK && counted[id.Value]; !isCopy && m.WALIntact() && WALHasEntry(m, last.Position) {
 			n, counted[id.Value] = n+1, true
-		case !m.Facts.Disk.OK && m.Facts.Live.OK && m.Facts.Live.Value.Index >= last.Index:
-			n++ // it responds and is up to date; only its files could not be read
 		}
 	}
 	return n
