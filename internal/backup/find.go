@@ -20,7 +20,7 @@ var ErrSeveralClusters = i18n.Errorf("the vault holds backups of several cluster
 
 // Query selects one backup.
 type Query struct {
-	// ID names the backup. If it is empty or "newest", the newest intact backup is chosen.
+	// ID names the backup. If it is empty, "newest" or "last-backup", the newest intact backup is chosen.
 	ID string
 	// Of is the cluster that the backup must belong to, as far as it is known. Its name does not
 	// restrict a backup that ID names.
@@ -38,7 +38,9 @@ type Query struct {
 }
 
 // IsNewest reports whether the query names no backup.
-func (q Query) IsNewest() bool { return q.ID == "" || q.ID == cluster.NewestBackup }
+func (q Query) IsNewest() bool {
+	return q.ID == "" || q.ID == cluster.NewestBackup || q.ID == cluster.LastBackup
+}
 
 func (q Query) remark(t i18n.Text) {
 	if q.Remark != nil && !t.IsZero() {
@@ -198,7 +200,7 @@ func (q Query) notFound(cat vault.Catalogue) error {
 // EntryOf looks up a backup that is to be checked or maintained, so it need not be readable. An empty ID
 // or "newest" stands for the last complete backup.
 func EntryOf(cat vault.Catalogue, id string) (catalog.Entry, error) {
-	if id == cluster.NewestBackup {
+	if (Query{ID: id}).IsNewest() {
 		id = ""
 	}
 	for _, e := range cat.Entries {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -169,7 +168,7 @@ func (v *Vault) ListOwn(ctx context.Context) (vault.Catalogue, error) {
 // ListFor lists the vault for a command that takes backup IDs. If only the newest backup is
 // asked for, it is ListOwn.
 func (v *Vault) ListFor(ctx context.Context, ids ...string) (vault.Catalogue, error) {
-	if slices.ContainsFunc(ids, func(id string) bool { return id != "" && id != cluster.NewestBackup }) {
+	if slices.ContainsFunc(ids, func(id string) bool { return !Query{ID: id}.IsNewest() }) {
 		return v.List(ctx)
 	}
 	return v.ListOwn(ctx)

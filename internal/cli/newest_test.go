@@ -17,6 +17,8 @@ func TestIntegrationNewestIncludesTheShippedLog(t *testing.T) {
 	written := s.put(key, "shipped")
 	s.waitCurrent()
 	s.kill(0)
+	s.must(exit.Findings, "restore", "vault:newest", "--accept-loss", "unknown").wantStderr(t, "already serves", "vault:last-backup")
+	s.must(exit.Stopped, "restore", "vault:last-backup").wantStderr(t, "fetching backup "+id)
 	s.lose(allMembers...)
 
 	s.must(exit.OK, "snapshot", "ls", "vault:newest", key).wantStdout(t, key)
@@ -26,6 +28,10 @@ func TestIntegrationNewestIncludesTheShippedLog(t *testing.T) {
 	end := s.restoredRevision("newest")
 	if bare := s.restoredRevision(id); end < written || bare >= written {
 		t.Errorf("newest has revision %d and the backup %d, want only the first to reach %d", end, bare, written)
+	}
+
+	if last, bare := s.restoredRevision("last-backup"), s.restoredRevision(id); last != bare {
+		t.Errorf("last-backup has revision %d, want the backup's %d", last, bare)
 	}
 
 	// Members that are restored one by one form a cluster only if they have the same data.

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
@@ -13,7 +14,7 @@ import (
 // instead of the backup. Otherwise the log is nil.
 func ReadNewest(ctx context.Context, v *backup.Vault, q backup.Query, read func(backup.Candidate, *Log) error) error {
 	return v.Read(ctx, q, func(c backup.Candidate) error {
-		if !q.IsNewest() {
+		if !q.IsNewest() || q.ID == cluster.LastBackup {
 			return read(c, nil)
 		}
 		l, err := logAfter(ctx, v, c, q.Remark)

@@ -29,8 +29,13 @@ type Source struct {
 	Name string
 }
 
-// NewestBackup can be used in place of a backup ID to select the newest backup.
-const NewestBackup = "newest"
+// Names that can be used in place of a backup's ID.
+const (
+	// NewestBackup selects the newest data: the newest backup, and the log that was shipped after it.
+	NewestBackup = "newest"
+	// LastBackup selects that backup alone.
+	LastBackup = "last-backup"
+)
 
 // VaultSource returns the source for a backup's ID, or for NewestBackup.
 func VaultSource(id string) Source { return Source{Kind: SourceVault, Name: id} }

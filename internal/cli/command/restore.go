@@ -29,6 +29,7 @@ SOURCE is one of:
   s3://BUCKET/KEY       a snapshot in S3, or the newest in s3://BUCKET/PREFIX/
   snapshot:HOST:PATH    a snapshot file on a host in salvor.yaml
   vault:newest          the newest intact backup, plus the log shipped after it
+  vault:last-backup     that backup, without the shipped log
   vault:ID              one backup, without the shipped log
   vault:newest@POINT    a point in the shipped log, such as @15:04:05 or @10m
   any other candidate that "salvor diagnose" lists, such as survivor:MEMBER

@@ -20,6 +20,7 @@ const SourceHelp = `SOURCE is one of:
   s3://BUCKET/KEY      a snapshot in S3, or the newest in s3://BUCKET/PREFIX/
   live                 the running etcd cluster
   vault:newest         the newest intact backup, plus the log shipped after it
+  vault:last-backup    that backup, without the shipped log
   vault:ID             one backup, without the shipped log
   vault:newest@POINT   a point in the shipped log: @15:04:05, @REVISION, @end, or
                        @delete/namespaces/NAME for just before that deletion

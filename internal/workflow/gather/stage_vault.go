@@ -35,18 +35,33 @@ func (g *gathering) copyBackup(ctx context.Context, to cluster.Host, id string) 
 	defer v.Close()
 	v.Home = HomeOf(g.observation())
 	q := backup.Query{ID: id, Of: catalog.Cluster{Name: g.fleet.Config.Cluster}, Remark: g.w.Progress.Remark}
-	if expected := g.Facts.Identity.Value; id == cluster.NewestBackup && expected.Backup != "" {
+	if expected := g.Facts.Identity.Value; q.IsNewest() && expected.Backup != "" {
 		q.Of.KubeSystemUID = expected.KubeSystemUID
 	}
 	err = pitr.ReadNewest(ctx, v, q, func(c backup.Candidate, log *pitr.Log) (err error) {
-		if log != nil {
-			file, err = g.copyReplayed(ctx, to, v, log, pitr.RecoveryPoint{}, cluster.VaultSource(pitr.Newest))
-		} else {
+		switch {
+		case log == nil:
 			file, err = g.copySnapshot(ctx, to, v, c, &t)
+		case g.isServing(ctx, log):
+			err = i18n.WithHint(i18n.Errorf("%w: vault:newest includes the shipped log, so it is the data that the cluster already serves", plan.ErrRefused),
+				"to go back, restore vault:last-backup, or a point from `salvor backup timeline`; to rebuild from the end of the log anyway, restore vault:newest@end")
+		default:
+			file, err = g.copyReplayed(ctx, to, v, log, pitr.RecoveryPoint{}, cluster.VaultSource(pitr.Newest))
 		}
 		return err
 	})
 	return file, err
+}
+
+// isServing reports whether a healthy cluster is at the end of the log, or only as far beyond it as shipping lags.
+func (g *gathering) isServing(ctx context.Context, log *pitr.Log) bool {
+	d := g.Diagnosis
+	if d.Scenario != diagnose.Healthy {
+		return false
+	}
+	end, err := log.End(ctx)
+	isCurrent := end.Revision == d.HighestRevision.Value || g.Facts.At.Sub(end.At) < time.Minute
+	return err == nil && isCurrent && end.Base.Cluster.ID == d.ClusterID.Value.String()
 }
 
 // copySnapshot copies a backup's snapshot to a host. The snapshot is streamed from the vault and hashed on
