@@ -23,6 +23,9 @@ func ToResume(ctx context.Context, w *workflow.Workflow, name, from string) (str
 		return "", workflow.Usage(i18n.Errorf("--mirror needs the name of a case: `salvor case list` lists them"))
 	case name == "":
 		name, from, err = interruptedCase(ctx, w)
+		if _, missing := Open(w, name); missing == nil { // a local case that restores into another cluster
+			from = ""
+		}
 	}
 	if err != nil || from == "" {
 		return name, err

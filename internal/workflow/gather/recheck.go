@@ -89,7 +89,8 @@ func commandToStartOver(w *workflow.Workflow, c casefile.Case) string {
 
 // ChangedData returns why a case must not go on with the data as it is now, or the zero Text.
 func ChangedData(ctx context.Context, fleet *rpc.Fleet, c casefile.Case, now workflow.Observation) i18n.Text {
-	if c.Plan.Task.EditsSetup() && c.Diagnosis != nil && c.Diagnosis.Level.Data == diagnose.D0 && now.Diagnosis.NeedsRecoveryOfData() {
+	reliesOnQuorum := c.Plan.Task.EditsSetup() || c.Plan.Undoes == "" && c.Plan.Expect.BuiltBy == ""
+	if reliesOnQuorum && c.Diagnosis != nil && c.Diagnosis.Level.Data == diagnose.D0 && now.Diagnosis.NeedsRecoveryOfData() {
 		return i18n.Textf("etcd has lost data since")
 	}
 	if now.Diagnosis.Scenario == diagnose.Rewound && !explainsTwoHistories(c) {
