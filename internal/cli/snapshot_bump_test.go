@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -19,8 +20,8 @@ func TestIntegrationSnapshotRestoreBumpsKubernetesData(t *testing.T) {
 	snapshot, id := s.snapshot(), s.backUp(exit.OK)
 	restore := func(source, name, flags string) (r datadir.Restored) {
 		args := []string{"snapshot", "restore", source, "--data-dir", filepath.Join(t.TempDir(), "etcd"), "--name", name,
-			"--initial-cluster", "a=http://a:1,b=http://b:1", "--initial-advertise-peer-urls", "http://" + name + ":1",
-			"--cases", filepath.Join(t.TempDir(), "cases")} // each is the first restore on its machine
+			"--initial-cluster", "a=http://a:1,b=http://b:1", "--initial-advertise-peer-urls", "http://" + name + ":1"}
+		check(t, os.RemoveAll(s.path("state"))) // each is the first restore on its machine
 		s.document(exit.OK, &r, append(args, strings.Fields(flags)...)...)
 		return r
 	}

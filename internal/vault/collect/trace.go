@@ -113,7 +113,7 @@ func (w memberWAL) startRevision(ctx context.Context, c *etcd.Client) int64 {
 			return 0
 		}
 		if found && now.Modified > earliest && bytes.Equal(now.Value, put.Value) {
-			start, matches = min(start, now.Modified-1-put.after), matches+1
+			start, matches = min(start, max(1, now.Modified-1-put.after)), matches+1
 		}
 		if matches == startMatches {
 			break
