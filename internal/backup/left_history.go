@@ -74,21 +74,21 @@ func (g Lineage) Recorded() []cluster.LeftHistory { return slices.Clone(g.record
 // Compare returns Recorded, and the vault's latest histories that a serving member does not continue. After an
 // error the result may lack some.
 func (g Lineage) Compare(ctx context.Context, host *rpc.Host, cfg cluster.Config, member cluster.MemberFacts) ([]cluster.LeftHistory, error) {
-	return g.compare(ctx, member.Live.Value.KubeSystemUID.Value, member.Process.Value.Since, func(q collect.TraceRequest) (collect.Trace, error) {
+	return g.compare(ctx, member.Live.Value.KubeSystemUID, member.Process.Value.Since, func(q collect.TraceRequest) (collect.Trace, error) {
 		return traceMember(ctx, host, cfg, member.Name, q)
 	})
 }
 
 // compare implements Compare for a member with a kube-system UID. A copy on other hosts has taken the
 // original's place only if that had stopped before the member started.
-func (g Lineage) compare(ctx context.Context, uid string, started time.Time, trace func(collect.TraceRequest) (collect.Trace, error)) (left []cluster.LeftHistory, failed error) {
+func (g Lineage) compare(ctx context.Context, uid cluster.Known[string], started time.Time, trace func(collect.TraceRequest) (collect.Trace, error)) (left []cluster.LeftHistory, failed error) {
 	left = g.Recorded()
 	for _, m := range g.latest() {
-		if was := m.Cluster.KubeSystemUID; was != "" && was != uid { // a cluster that was replaced has a finding of its own
+		if was := m.Cluster.KubeSystemUID; uid.OK && was != "" && was != uid.Value { // a cluster that was replaced has a finding of its own
 			continue
 		}
 		end, unread := g.end(ctx, m)
-		isSuccessor := uid != "" && end.Until.Before(started)
+		isSuccessor := uid.Value != "" && end.Until.Before(started)
 		if !g.ranHere(m) && !isSuccessor || slices.ContainsFunc(left, end.Is) {
 			continue
 		}
@@ -218,7 +218,7 @@ func (a *attempt) recordHistory(ctx context.Context) (left []cluster.LeftHistory
 	own, _ := trace(collect.TraceRequest{Entry: catalog.RaftEntry{Index: s.live.AppliedIndex}}) // the digest is optional
 	h.Entry = catalog.RaftEntry{Index: s.live.AppliedIndex, Sum: own.Sum}
 	mayBeApproved := err != nil && g.last.Cluster.ID != home.ClusterID
-	left, err = g.compare(ctx, a.data.KubeSystemUID, time.Time{}, trace)
+	left, err = g.compare(ctx, cluster.Is(a.data.KubeSystemUID), time.Time{}, trace)
 	if a.NewCluster {
 		return left
 	}

@@ -19,21 +19,26 @@ type historyCheck struct {
 	// left is not OK until a comparison has succeeded.
 	left cluster.Known[[]cluster.LeftHistory]
 	next time.Time
+	// since is when the cluster may last have gone back.
+	since time.Time
 	// previous is the diagnosis of the round before.
 	previous diagnose.Diagnosis
 }
 
 // checkHistory adds the histories that the cluster has left behind to an observation. Listing a vault is too slow
-// to repeat each time, so it does that only while there is one, or if the cluster may just have gone back.
+// to repeat each time, so it does that only while there is one, or if the cluster may just have gone back. It then
+// looks again after growing pauses, because a cluster that is starting may not show the loss yet.
 func (x *watcher) checkHistory(ctx context.Context, fleet *rpc.Fleet, seen *workflow.Observation) {
 	c, d := &x.history, seen.Diagnosis
 	hasChanged := !c.previous.HasQuorum() || d.ClusterID.Value != c.previous.ClusterID.Value || d.HighestRevision.Value < c.previous.HighestRevision.Value
-	mayHaveGoneBack := d.HasQuorum() && hasChanged
-	if c.previous = d; mayHaveGoneBack || !time.Now().Before(c.next) {
+	if c.previous = d; d.HasQuorum() && hasChanged {
+		c.since, c.next = time.Now(), time.Time{}
+	}
+	if !time.Now().Before(c.next) {
 		c.next = time.Now().Add(time.Minute)
 		// Without a quorum, only the backups' records can be read, and they may lack what a member has shown.
 		if left := gather.FindLeftBehind(ctx, x.w, fleet, x.cfg, *seen); left.OK && (d.HasQuorum() || len(left.Value) >= len(c.left.Value)) {
-			c.left, c.next = left, time.Now().Add(slowInterval)
+			c.left, c.next = left, time.Now().Add(min(time.Since(c.since), slowInterval))
 			if len(left.Value) > 0 {
 				c.next = time.Time{}
 			}
