@@ -69,6 +69,13 @@ func TestIntegrationKnownLives(t *testing.T) {
 			{Do: "revert"},
 			{Do: "resume", Which: 1},
 		},
+		"refusal-leads-with-the-worse-source": {
+			{Do: "write"},
+			{Do: "copy disks"},
+			{Do: "write"},
+			{Do: "revert", Members: []int{1, 2}},
+			{Do: "start"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -135,25 +135,28 @@ func summarizeCerts(hosts []certs.HostReport, within time.Duration) CertsSummary
 			}
 		}
 		for _, c := range m.Certificates {
-			s.Certificates++
+			s.count(c.Certificate, m.State(c.Certificate, within))
 			if c.Untrusted {
 				s.Untrusted++
-			}
-			state := m.State(c.Certificate, within)
-			switch state {
-			case pki.Expired:
-				s.Expired++
-			case pki.NotYetValid:
-				s.NotYetValid++
-			case pki.Expiring:
-				s.Ending++
-			}
-			if (state == pki.Valid || state == pki.Expiring) && (s.First.IsZero() || c.NotAfter.Before(s.First)) {
-				s.First = c.NotAfter
 			}
 		}
 	}
 	return s
+}
+
+func (s *CertsSummary) count(c cluster.Certificate, state pki.State) {
+	s.Certificates++
+	switch state {
+	case pki.Expired:
+		s.Expired++
+	case pki.NotYetValid:
+		s.NotYetValid++
+	case pki.Expiring:
+		s.Ending++
+	}
+	if (state == pki.Valid || state == pki.Expiring) && (s.First.IsZero() || c.NotAfter.Before(s.First)) {
+		s.First = c.NotAfter
+	}
 }
 
 // exitError returns the error that selects the exit code.

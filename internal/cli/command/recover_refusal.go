@@ -40,7 +40,8 @@ func explainRefusal(sess *session.Session, err error, d diagnose.Diagnosis, dire
 	}
 	var lines []i18n.Text
 	for i, advice := range d.FurtherAdvice() {
-		if i == 0 || advice.Action == diagnose.ActGiveUp { // the best advice, and the last resort
+		// The best advice, the choices that must not come before it, and the last resort.
+		if i == 0 || advice.Action == diagnose.ActChoose || advice.Action == diagnose.ActGiveUp {
 			lines = append(lines, advice.Text)
 		}
 	}

@@ -24,7 +24,7 @@ type mirroredCase struct {
 	built cluster.ID
 	// movedData is true once a data dir may have been moved aside, and placedData once a new one may be in place.
 	movedData, placedData bool
-	// keptMembersData is true if the case rebuilt from the members' own data, so that it gave nothing up.
+	// keptMembersData is true if the case rebuilt from a member's data, and gave up nothing that this host had.
 	keptMembersData bool
 	// shown has the histories that its diagnosis found to be left behind.
 	shown cluster.Known[[]cluster.LeftHistory]
@@ -41,7 +41,7 @@ func (h localHost) mirroredCases() (all mirroredCases) {
 		if !slices.Contains([]string{"", "repair", "downgrade"}, head.task) {
 			continue
 		}
-		c := mirroredCase{Name: filepath.Base(dir), Undoes: head.undoes, Repair: head.task != "", keptMembersData: head.source.Kind == "survivor"}
+		c := mirroredCase{Name: filepath.Base(dir), Undoes: head.undoes, Repair: head.task != "", keptMembersData: head.source.hasDataOf(h.host)}
 		lockedFor := transport.LockedFor(filepath.Dir(filepath.Dir(dir)))
 		c.Running = lockedFor != "" && (lockedFor == c.Name || lockedFor == c.Undoes)
 		lines, _ := os.ReadFile(journal) // an unreadable journal contributes nothing
@@ -59,7 +59,18 @@ func (h localHost) mirroredCases() (all mirroredCases) {
 // planHead has the first fields of a plan.
 type planHead struct {
 	task, undoes string
-	source       struct{ Kind string }
+	source       planSource
+}
+
+type planSource struct {
+	Kind, Host string
+	Loss       struct{ Revisions cluster.Known[int64] }
+}
+
+// hasDataOf reports whether the source is a member's data that is not known to lack anything of a host's.
+// If the members had two histories, the operator has given up all but the source's.
+func (s planSource) hasDataOf(host string) bool {
+	return s.Kind == "survivor" && (s.Host == host || cluster.Equal(s.Loss.Revisions, cluster.Is[int64](0)))
 }
 
 func readPlanHead(path string) (head planHead) {

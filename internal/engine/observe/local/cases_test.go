@@ -62,3 +62,13 @@ func TestLeftoversThatNobodyGaveUp(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherHistoryOfASurvivorWasGivenUp(t *testing.T) {
+	s := planSource{Kind: "survivor", Host: "a"}
+	if !s.hasDataOf("a") || s.hasDataOf("b") {
+		t.Error("with an unknown loss, want only the source's own old data to be offered")
+	}
+	if s.Loss.Revisions = cluster.Is[int64](0); !s.hasDataOf("b") {
+		t.Error("without a loss, want every member's old data to be offered")
+	}
+}
