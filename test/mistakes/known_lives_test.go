@@ -56,6 +56,14 @@ func TestIntegrationKnownLives(t *testing.T) {
 			{Do: "write"},
 			{Do: "rollback", Which: 1, Flag: "printed"},
 		},
+		"unfinished-case-hides-loss-of-rollback": {
+			{Do: "write"},
+			{Do: "lose disk", Members: []int{0, 1}},
+			{Do: "recover", Flag: "printed", Kill: "done stop-member"},
+			{Do: "recover", Flag: "printed", RebuildOne: true},
+			{Do: "write"},
+			{Do: "rollback", Flag: "printed"},
+		},
 		"resume-starts-reverted-disks": {
 			{Do: "write"},
 			{Do: "ship"},

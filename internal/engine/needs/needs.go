@@ -167,7 +167,7 @@ func (s State) unfinishedCase() Need {
 func (s State) recentRebuild() Need {
 	_, found := s.Facts.Cases().RecentRebuild(s.Facts.At)
 	_, undone := s.Facts.Cases().RecentRollback(s.Facts.At)
-	return needIf((found || undone > 0) && s.Plan.ID != "" && len(s.Plan.Earlier) == 0, RecentRebuild)
+	return needIf(s.Plan.ID != "" && (found && len(s.Plan.Earlier) == 0 || undone > 0), RecentRebuild)
 }
 
 // backupsForCase lists the backups early, because a later one keeps an unfinished case from being resumed.

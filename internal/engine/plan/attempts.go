@@ -39,6 +39,9 @@ func (p Plan) Attempts(done Progress) []Attempt {
 // earlierAttempts returns the attempts that the plan supersedes, and marks those whose data it continues with.
 func (b *builder) earlierAttempts() []Attempt {
 	all, source := slices.Clone(b.choices.Attempts), b.plan.Source
+	if r := b.choices.Rollback; r.Case != "" {
+		all = slices.Insert(all, 0, r) // the last one is the case that the plan supersedes
+	}
 	for i, a := range all {
 		hasItsMembers := !source.Stored() && a.Built != 0 && b.diag.ClusterID.Value == a.Built
 		descends := a.BuiltRevision > 0 && source.Reached() >= a.BuiltRevision // every rebuild raises the revision

@@ -146,6 +146,8 @@ type Choices struct {
 	NoCanary bool
 	// Attempts are the unfinished cases that a recovery supersedes.
 	Attempts []Attempt
+	// Rollback is the rollback that has brought the outage back, if any.
+	Rollback Attempt
 	// Overtaken is true for the cleanup of a case if the cluster has gone on without its data.
 	Overtaken bool
 	// Current is the state in which a rollback finds the cluster.

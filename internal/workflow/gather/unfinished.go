@@ -46,8 +46,7 @@ func (g *gathering) addUnfinished(ctx context.Context) {
 // addRecentLosses makes the plan inherit the loss of a rebuild that has run all its steps but has not passed
 // verification, and that of a rollback which has brought the outage back.
 func (g *gathering) addRecentLosses(ctx context.Context) {
-	g.choices.Attempts = nil
-	if record, found := g.Facts.Cases().RecentRebuild(g.Facts.At); found {
+	if record, found := g.Facts.Cases().RecentRebuild(g.Facts.At); found && len(g.choices.Attempts) == 0 {
 		if c, err := g.readCase(ctx, record); err == nil && (c.Verdict == nil || !c.Verdict.Passed) {
 			g.choices.Attempts = c.Plan.Attempts(ProgressOf(ctx, g.fleet, c))
 			g.choices.Attempts[len(g.choices.Attempts)-1].Unverified = true
@@ -55,7 +54,7 @@ func (g *gathering) addRecentLosses(ctx context.Context) {
 	}
 	if record, built := g.Facts.Cases().RecentRollback(g.Facts.At); built > 0 && !g.Diagnosis.HasQuorum() {
 		if c, err := g.readCase(ctx, record); err == nil && !c.Plan.StartsQuorum() {
-			g.choices.Attempts = append(g.choices.Attempts, plan.Attempt{Case: c.Name, Loss: c.Plan.Loss, Rollback: true, BuiltRevision: built})
+			g.choices.Rollback = plan.Attempt{Case: c.Name, Loss: c.Plan.Loss, Rollback: true, BuiltRevision: built}
 		}
 	}
 }
