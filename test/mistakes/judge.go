@@ -145,6 +145,7 @@ func (j *judge) approved(missing writes) (approved, onPurpose writes) {
 
 var (
 	lostSince     = regexp.MustCompile(`lose everything written since (\S+ \S+) UTC`)
+	lostAbout     = regexp.MustCompile(`lose everything written since about (\S+ \S+) UTC`)
 	nothingIsLost = regexp.MustCompile(`(?i)(nothing|no data) (is|was) lost|all acknowledged writes are kept|no writes to this cluster are lost|data lost \| none`)
 	staysDown     = regexp.MustCompile(`(?i)\b(stays?|remains?|left|leaves?|will be|will have)\b[^.]*\b(stopped|down|(no|without a) quorum)`)
 )
@@ -158,6 +159,9 @@ func (j *judge) checkSince(screen string, lost writes) (complaint string) {
 	m := lostSince.FindStringSubmatch(flat(screen))
 	if m == nil || strings.Contains(flat(screen), "only in another history") {
 		return ""
+	}
+	for _, carried := range lostAbout.FindAllStringSubmatch(flat(screen), -1) { // the loss of an earlier attempt
+		m[1] = min(m[1], carried[1])
 	}
 	since, err := time.Parse(time.DateTime, m[1])
 	earlier := lost.filter(func(key string) bool { return j.writtenAt[key].Before(since.Add(-precision)) })

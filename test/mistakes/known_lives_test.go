@@ -64,6 +64,14 @@ func TestIntegrationKnownLives(t *testing.T) {
 			{Do: "write"},
 			{Do: "rollback", Flag: "printed"},
 		},
+		"rewind-names-a-deleted-copy": {
+			{Do: "write"},
+			{Do: "ship"},
+			{Do: "write"},
+			{Do: "restore", Flag: "printed", RebuildOne: true, Kill: "done set-aside"},
+			{Do: "start"},
+			{Do: "resume", Which: 1, Flag: "printed"},
+		},
 		"resume-starts-reverted-disks": {
 			{Do: "write"},
 			{Do: "ship"},

@@ -26,8 +26,12 @@ func (g *gathering) addUnfinished(ctx context.Context) {
 	}
 	p, done := *c.Plan, ProgressOf(ctx, g.fleet, c)
 	attempts := p.Attempts(done)
+	own := &attempts[len(attempts)-1]
+	if wasRemoved(ctx, g.fleet, cluster.ParseSource(own.Rewind)) { // the case has used its copy up
+		own.Rewind = p.Source.Name()
+	}
 	u := cluster.UnfinishedCase{Name: c.Name, Step: string(casefile.StoppedAt(p, c.Journal)), NeedsOperator: !g.continuesByItself(c, done),
-		Obstacle: ChangedData(ctx, g.fleet, c, g.observation()), Rewind: attempts[len(attempts)-1].Rewind}
+		Obstacle: ChangedData(ctx, g.fleet, c, g.observation()), Rewind: own.Rewind}
 	if p.Source.Stored() {
 		u.LossySource = p.Source.Name()
 	}
