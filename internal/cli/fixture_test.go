@@ -96,6 +96,7 @@ func (s *fixture) setUp(template *demo.Template, w demo.Scenario) error {
 	if s.after, err = w.Do(ctx, s.cluster, s.writer); err != nil {
 		return err
 	}
+	s.writer.SlowDown()
 	_, err = config.Save(s.path("salvor.yaml"), s.cluster.Config(), config.SaveOptions{})
 	return err
 }

@@ -1,17 +1,33 @@
 package demo
 
 import (
+	"context"
 	"encoding/json"
 	"os"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
-// writeWitness records the highest acknowledged revision outside etcd. The writer is the only client, and
-// records each write before it counts it, so the record is final. w.mu must be held.
+const witnessEvery = 50 * time.Millisecond
+
+// keepWitness records the highest acknowledged revision outside etcd. The record is final, because
+// the writer is the only client, and outlives every failure.
+func (w *Writer) keepWitness(ctx context.Context) error {
+	for ctx.Err() == nil {
+		if err := w.writeWitness(); err != nil {
+			return err
+		}
+		_ = wait.Sleep(ctx, witnessEvery)
+	}
+	return nil
+}
+
 func (w *Writer) writeWitness() error {
-	b, err := json.Marshal(map[string]any{"revision": w.stats.MaxRevision, "at": time.Now().UTC(), "final": true})
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	b, err := json.Marshal(map[string]any{"revision": w.stats.MaxRevision, "at": w.lastWrite.UTC(), "final": true})
 	if err != nil {
 		return i18n.Errorf("write witness: %w", err)
 	}

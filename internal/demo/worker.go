@@ -47,7 +47,7 @@ func (k *worker) run(ctx context.Context) error {
 		if err := k.write(ctx, o); err != nil {
 			return err
 		}
-		_ = wait.Sleep(ctx, writeInterval)
+		_ = wait.Sleep(ctx, k.writer.interval())
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -37,6 +38,9 @@ type Writer struct {
 	witnessPath string
 	stop        context.CancelFunc
 	group       sync.WaitGroup
+	// slow is set by SlowDown, and waiting counts the calls of WaitAcked.
+	slow    atomic.Bool
+	waiting atomic.Int32
 
 	mu     sync.Mutex
 	wake   *sync.Cond
@@ -44,6 +48,8 @@ type Writer struct {
 	active int // workers with a write in progress
 	stats  Stats
 	failed error
+	// lastWrite is when stats.MaxRevision was seen. Unlike stats.LastAck, a pause does not move it.
+	lastWrite time.Time
 }
 
 // Stats summarizes what a Writer has done since it started.
@@ -85,10 +91,11 @@ func (c *Cluster) StartWriter(ctx context.Context) (*Writer, error) {
 	w := &Writer{client: client, codec: codec, ledger: ledger, witnessPath: c.WitnessPath(), stop: stop}
 	w.wake = sync.NewCond(&w.mu)
 	w.stats = Stats{MaxRevision: revision, LastAck: time.Now()}
-	w.failed = w.writeWitness()
+	w.lastWrite = w.stats.LastAck
 	for n := range writeWorkers {
 		w.group.Go(func() { w.recordFailure(newWorker(w, n).run(ctx)) })
 	}
+	w.group.Go(func() { w.recordFailure(w.keepWitness(ctx)) })
 	return w, nil
 }
 
@@ -109,7 +116,7 @@ func ensureNamespace(ctx context.Context, client *clientv3.Client, codec *typed.
 
 const namespaceKey = kube.Root + "namespaces/" + demoNamespace
 
-// Pause returns once no write is in progress. A write that etcd
+// Pause returns once no write is in progress and the witness file is up to date. A write that etcd
 // does not answer is abandoned after its timeout, and retried after Resume.
 func (w *Writer) Pause() error {
 	w.mu.Lock()
@@ -119,7 +126,7 @@ func (w *Writer) Pause() error {
 	}
 	err := w.failed
 	w.mu.Unlock()
-	return err
+	return errors.Join(err, w.writeWitness())
 }
 
 // Resume continues after Pause. The time in between does not count as an outage.
@@ -140,7 +147,7 @@ func (w *Writer) Stop() error {
 	w.wake.Broadcast()
 	w.mu.Unlock()
 	w.group.Wait()
-	return errors.Join(w.failed, w.ledger.close(), w.client.Close())
+	return errors.Join(w.failed, w.writeWitness(), w.ledger.close(), w.client.Close())
 }
 
 // Stats returns the writer's statistics so far.
@@ -161,8 +168,20 @@ func (w *Writer) ResetPause() {
 	w.stats.LongestPause, w.stats.LastAck = 0, time.Now()
 }
 
+// SlowDown makes the writer use a tenth of its rate, except during WaitAcked. That saves CPU when many clusters run.
+func (w *Writer) SlowDown() { w.slow.Store(true) }
+
+func (w *Writer) interval() time.Duration {
+	if w.slow.Load() && w.waiting.Load() == 0 {
+		return 10 * writeInterval
+	}
+	return writeInterval
+}
+
 // WaitAcked waits until n more writes have been acknowledged.
 func (w *Writer) WaitAcked(ctx context.Context, n int) error {
+	w.waiting.Add(1)
+	defer w.waiting.Add(-1)
 	goal := w.Stats().Acked + n
 	for w.Stats().Acked < goal {
 		w.mu.Lock()
@@ -214,12 +233,9 @@ func (w *Writer) countAck(revision int64) {
 	defer w.mu.Unlock()
 	now := time.Now()
 	w.stats.LongestPause = max(w.stats.LongestPause, now.Sub(w.stats.LastAck))
-	w.stats.LastAck = now
+	w.stats.LastAck, w.lastWrite = now, now
 	w.stats.Acked++
 	w.stats.MaxRevision = max(w.stats.MaxRevision, revision)
-	if err := w.writeWitness(); w.failed == nil {
-		w.failed = err
-	}
 }
 
 func (w *Writer) updateStats(update func(*Stats)) {
