@@ -38,6 +38,8 @@ type judge struct {
 	owed writes
 	// setBack are the owed writes that a reverted disk has taken, which is not Salvor's doing.
 	setBack writes
+	// onceSetBack are the writes that have ever been among them.
+	onceSetBack writes
 	// reverted is true from a revert until all members serve.
 	reverted bool
 	// approvals are those whose loss may be yet to come.
@@ -47,7 +49,7 @@ type judge struct {
 }
 
 func newJudge(places func() map[string]writes, fail func(rule, detail string)) *judge {
-	return &judge{ledger: ledger{acknowledged: writes{}}, places: places, fail: fail, writtenAt: map[string]time.Time{}, owed: writes{}, lost: writes{}}
+	return &judge{ledger: ledger{acknowledged: writes{}}, places: places, fail: fail, writtenAt: map[string]time.Time{}, owed: writes{}, lost: writes{}, onceSetBack: writes{}}
 }
 
 // approval is an --accept-loss that the operator passed after reading a screen.
@@ -106,6 +108,12 @@ func (j *judge) outage(isRevert bool) {
 func (j *judge) serves(served writes, bySalvor bool) {
 	missing := j.owed.minus(served)
 	approved, onPurpose := j.approved(missing)
+	if n := len(j.approvals); n > 0 && strings.Contains(flat(j.approvals[n-1].screen), "This plan rolls back case") {
+		// To undo their recovery is not to accept their loss, so they are owed as they were after the revert.
+		again := approved.within(j.onceSetBack).within(j.left())
+		approved, j.setBack = approved.minus(again), j.setBack.minus(nil)
+		maps.Copy(j.setBack, again)
+	}
 	if len(approved.minus(onPurpose)) > 0 {
 		j.checkBest(served, j.owed.minus(onPurpose))
 	}
@@ -115,6 +123,7 @@ func (j *judge) serves(served writes, bySalvor bool) {
 		j.setBack = missing
 	}
 	j.setBack = j.setBack.within(missing)
+	maps.Copy(j.onceSetBack, j.setBack)
 	if gone := missing.minus(j.setBack); len(gone) > 0 {
 		j.fail(ruleApproval, fmt.Sprint("the cluster lacks ", gone))
 	}

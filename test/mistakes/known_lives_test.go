@@ -72,6 +72,13 @@ func TestIntegrationKnownLives(t *testing.T) {
 			{Do: "start"},
 			{Do: "resume", Which: 1, Flag: "printed"},
 		},
+		"unfinished-rollback-hides-loss": {
+			{Do: "snapshot"},
+			{Do: "write"},
+			{Do: "lose disk"},
+			{Do: "recover", Flag: "printed", Kill: "done put-in-place", KillAfter: 1},
+			{Do: "rollback", Flag: "printed", Elsewhere: true, Kill: "any", KillAfter: 2},
+		},
 		"resume-starts-reverted-disks": {
 			{Do: "write"},
 			{Do: "ship"},

@@ -40,21 +40,39 @@ func (g *gathering) addUnfinished(ctx context.Context) {
 	}
 	if g.Goal == needs.ForRecovery {
 		u.NeedsOperator = u.NeedsOperator || !g.mayContinue || !g.asksFor(p)
-		g.choices.Attempts, g.Continues = attempts, u.Continues()
+		g.choices.Attempts, g.Continues = append(g.undoneBy(ctx, p), attempts...), u.Continues()
 	}
 	if casefile.ChangedHosts(p, c.Journal) || u.Rewind != "" { // otherwise nothing is left of it
 		g.Facts.Unfinished = u
 	}
 }
 
+// undoneBy returns the attempts that an unfinished rollback was to undo. Their data may still be in place.
+func (g *gathering) undoneBy(ctx context.Context, rollback plan.Plan) []plan.Attempt {
+	for _, record := range g.Facts.Cases() {
+		if record.Name == rollback.Undoes {
+			return g.unverifiedAttempts(ctx, record)
+		}
+	}
+	return nil
+}
+
+// unverifiedAttempts returns a case and those that it has superseded, unless it has passed verification.
+func (g *gathering) unverifiedAttempts(ctx context.Context, record cluster.CaseRecord) []plan.Attempt {
+	c, err := g.readCase(ctx, record)
+	if err != nil || c.Verdict != nil && c.Verdict.Passed {
+		return nil
+	}
+	all := c.Plan.Attempts(ProgressOf(ctx, g.fleet, c))
+	all[len(all)-1].Unverified = record.Finished
+	return all
+}
+
 // addRecentLosses makes the plan inherit the loss of a rebuild that has run all its steps but has not passed
 // verification, and that of a rollback which has brought the outage back.
 func (g *gathering) addRecentLosses(ctx context.Context) {
 	if record, found := g.Facts.Cases().RecentRebuild(g.Facts.At); found && len(g.choices.Attempts) == 0 {
-		if c, err := g.readCase(ctx, record); err == nil && (c.Verdict == nil || !c.Verdict.Passed) {
-			g.choices.Attempts = c.Plan.Attempts(ProgressOf(ctx, g.fleet, c))
-			g.choices.Attempts[len(g.choices.Attempts)-1].Unverified = true
-		}
+		g.choices.Attempts = g.unverifiedAttempts(ctx, record)
 	}
 	if record, built := g.Facts.Cases().RecentRollback(g.Facts.At); built > 0 && !g.Diagnosis.HasQuorum() {
 		if c, err := g.readCase(ctx, record); err == nil && !c.Plan.StartsQuorum() {
