@@ -114,7 +114,7 @@ func (j *judge) serves(served writes, bySalvor bool) {
 		approved, j.setBack = approved.minus(again), j.setBack.minus(nil)
 		maps.Copy(j.setBack, again)
 	}
-	if len(approved.minus(onPurpose)) > 0 {
+	if startedByHand := j.reverted && !bySalvor; len(approved.minus(onPurpose)) > 0 && !startedByHand {
 		j.checkBest(served, j.owed.minus(onPurpose))
 	}
 	maps.Copy(j.lost, approved.minus(j.setBack)) // those were missing before, even if the plan has not run

@@ -79,6 +79,15 @@ func TestIntegrationKnownLives(t *testing.T) {
 			{Do: "recover", Flag: "printed", Kill: "done put-in-place", KillAfter: 1},
 			{Do: "rollback", Flag: "printed", Elsewhere: true, Kill: "any", KillAfter: 2},
 		},
+		"built-copy-outlives-its-source": {
+			{Do: "write"},
+			{Do: "copy disks"},
+			{Do: "write"},
+			{Do: "revert", Members: []int{0, 1}},
+			{Do: "start"},
+			{Do: "recover", Flag: "printed", Kill: "done build-member", KillAfter: 2},
+			{Do: "lose data", Members: []int{0, 2}},
+		},
 		"resume-starts-reverted-disks": {
 			{Do: "write"},
 			{Do: "ship"},

@@ -26,6 +26,8 @@ type mirroredCase struct {
 	movedData, placedData bool
 	// keptMembersData is true if the case rebuilt from a member's data, and gave up nothing that this host had.
 	keptMembersData bool
+	// sourceRevision is the revision that its source is known to reach.
+	sourceRevision int64
 	// shown has the histories that its diagnosis found to be left behind.
 	shown cluster.Known[[]cluster.LeftHistory]
 }
@@ -42,6 +44,7 @@ func (h localHost) mirroredCases() (all mirroredCases) {
 			continue
 		}
 		c := mirroredCase{Name: filepath.Base(dir), Undoes: head.undoes, Repair: head.task != "", keptMembersData: head.source.hasDataOf(h.host)}
+		c.sourceRevision = max(head.source.Revision.Value, head.source.MinRevision)
 		lockedFor := transport.LockedFor(filepath.Dir(filepath.Dir(dir)))
 		c.Running = lockedFor != "" && (lockedFor == c.Name || lockedFor == c.Undoes)
 		lines, _ := os.ReadFile(journal) // an unreadable journal contributes nothing
@@ -63,8 +66,10 @@ type planHead struct {
 }
 
 type planSource struct {
-	Kind, Host string
-	Loss       struct{ Revisions cluster.Known[int64] }
+	Kind, Host  string
+	Revision    cluster.Known[int64]
+	MinRevision int64
+	Loss        struct{ Revisions cluster.Known[int64] }
 }
 
 // hasDataOf reports whether the source is a member's data that is not known to lack anything of a host's.
@@ -176,12 +181,17 @@ func (all mirroredCases) leftoversOf(m cluster.Member) (out []snapshots.Leftover
 			continue
 		}
 		tag := ".salvor-" + c.Name // see plan.dirSwaps
-		paths := []string{m.DataDir + tag, filepath.Join(m.DataDir, "member"+tag)}
-		if c.movedData {
-			paths = append(paths, m.DataDir+tag+".new", filepath.Join(m.DataDir, tag+".new"))
+		add := func(successor int64, paths ...string) {
+			for _, path := range paths {
+				out = append(out, snapshots.Leftover{Path: path, Successor: successor})
+			}
 		}
-		for _, path := range paths {
-			out = append(out, snapshots.Leftover{Path: path, Successor: c.BuiltRevision})
+		add(c.BuiltRevision, m.DataDir+tag, filepath.Join(m.DataDir, "member"+tag))
+		switch built := []string{m.DataDir + tag + ".new", filepath.Join(m.DataDir, tag+".new")}; {
+		case c.movedData:
+			add(c.BuiltRevision, built...)
+		case c.keptMembersData && c.sourceRevision > 0: // it matters only once its source is gone
+			add(c.sourceRevision, built...)
 		}
 	}
 	return out

@@ -39,7 +39,7 @@ func TestMirroredCases(t *testing.T) {
 func TestLeftoversThatNobodyGaveUp(t *testing.T) {
 	const old, built = "/d.salvor-a", "/d.salvor-a.new"
 	rebuild := func(finished, fromMembers, moved bool) mirroredCase {
-		return mirroredCase{Name: "a", Finished: finished, BuiltRevision: 1e9, keptMembersData: fromMembers, movedData: moved}
+		return mirroredCase{Name: "a", Finished: finished, BuiltRevision: 1e9, sourceRevision: 80, keptMembersData: fromMembers, movedData: moved}
 	}
 	for name, c := range map[string]struct {
 		cases      mirroredCases
@@ -47,6 +47,7 @@ func TestLeftoversThatNobodyGaveUp(t *testing.T) {
 	}{
 		"unfinished":                {mirroredCases{rebuild(false, false, true)}, true, true},
 		"only built":                {mirroredCases{rebuild(false, false, false)}, true, false},
+		"only built from a member":  {mirroredCases{rebuild(false, true, false)}, true, true},
 		"rebuilt from the members":  {mirroredCases{rebuild(true, true, true)}, true, true},
 		"restored from a backup":    {mirroredCases{rebuild(true, false, true)}, false, false},
 		"restore being rolled back": {mirroredCases{rebuild(true, false, true), {Name: "a-rollback-1"}}, true, true},

@@ -52,7 +52,8 @@ func (h Host) readCopies(ctx context.Context, all []dataDirCopy) []cluster.CopyF
 // Leftover is where a case may have moved a data dir aside, or built one.
 type Leftover struct {
 	Path string
-	// Successor is the first revision of the cluster that the case has built.
+	// Successor is the first revision of the cluster that the case has built. For a built directory that
+	// has replaced nothing yet, it is the revision of its source.
 	Successor int64
 }
 

@@ -48,7 +48,7 @@ func isOutlived(v view.Cluster, c DirCopy, all []DirCopy) bool {
 	var revisions []int64
 	for _, m := range v.Members {
 		if disk := m.Facts.Disk.Value; !slices.ContainsFunc(disk.Damage, view.AffectsDB) {
-			revisions = append(revisions, disk.DB.Value.Revision)
+			revisions = append(revisions, disk.DB.Value.Revision+disk.Log.Value.RevisionsBeyondDB)
 		}
 		revisions = append(revisions, m.Facts.Live.Value.Revision)
 	}
