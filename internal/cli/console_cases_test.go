@@ -164,7 +164,12 @@ func TestIntegrationConsoleKilled(t *testing.T) {
 	was := s.originals(s.load())
 	_ = c.stop(os.Kill)
 	check(t, os.Remove(pause.Waiting))
-	wait.For(t, "the run to end", func() bool { return !inuse.Marked(s.newestCase().Dir) })
+	wait.Until(t, "the run to end", func() error {
+		if journal := s.load().Journal; inuse.Marked(s.newestCase().Dir) {
+			return fmt.Errorf("the last entry of its journal is %+v", journal[len(journal)-1])
+		}
+		return nil
+	})
 	s.checkRecovered(was)
 }
 

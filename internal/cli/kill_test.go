@@ -22,14 +22,14 @@ import (
 // killScenarios returns the scenarios whose recovery is killed at every step. A normal run uses one
 // rebuild and one repair of a live cluster. `make exhaustive` uses all of them.
 func killScenarios() []string {
-	return sample.First(2, "majority-lost", "member-lost", "no-space", "stopped", "power-cut", "all-lost", "all-lost --rebuild=one", "impostor")
+	return sample.First(2, "majority-lost", "member-lost", servingFirst, "no-space", "stopped", "power-cut", "all-lost", "all-lost --rebuild=one", "impostor")
 }
 
 // TestIntegrationKilledCoordinator kills the coordinator at every step boundary, and once in the
 // middle of every action, with or without its host processes. It resumes each time, from the case
 // directory or from a host's mirror. The result must equal that of an uninterrupted run.
 func TestIntegrationKilledCoordinator(t *testing.T) {
-	for _, scenario := range append(killScenarios(), servingFirst) {
+	for _, scenario := range killScenarios() {
 		t.Run(scenario, func(t *testing.T) {
 			s := newFixture(t, scenario)
 			o := faults{Marks: s.path("marks")}

@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 // views maps the name of each view of an incident to its text.
@@ -57,6 +58,9 @@ func (v views) deny(t testing.TB, what, phrase string) {
 func TestIntegrationEveryViewAgrees(t *testing.T) {
 	t.Parallel()
 	for _, scenario := range demo.Scenarios() {
+		if !sample.Exhaustive() && !slices.Contains([]string{"member-lost", "majority-lost", "certs-expired"}, scenario.Name) {
+			continue // these three and the vault's are one of each kind: a live repair, a rebuild, a renewal and a restore
+		}
 		t.Run(scenario.Name, func(t *testing.T) {
 			s := newFixture(t, scenario.Name)
 			s.brief = true

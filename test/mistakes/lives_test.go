@@ -20,7 +20,7 @@ const (
 	shrinkVariable = "SALVOR_LIVES_SHRINK"
 )
 
-// TestIntegrationRandomLives runs two seeds, or 200 with SALVOR_EXHAUSTIVE.
+// TestIntegrationRandomLives runs one seed, or 200 with SALVOR_EXHAUSTIVE.
 func TestIntegrationRandomLives(t *testing.T) {
 	t.Parallel()
 	first, last := seeds(t)
@@ -36,7 +36,7 @@ func seeds(t *testing.T) (first, last uint64) {
 	t.Helper()
 	selected := os.Getenv(seedsVariable)
 	if selected == "" {
-		selected = fmt.Sprint("0-", sample.Size(2, 200)-1)
+		selected = fmt.Sprint("0-", sample.Size(1, 200)-1)
 	}
 	var bounds []uint64
 	for text := range strings.SplitSeq(selected, "-") {

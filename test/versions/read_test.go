@@ -9,12 +9,13 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 // versions returns the etcd versions to test.
 func versions() []string {
-	if testing.Short() {
-		return []string{etcds.V3_5_4, etcds.V3_7}
+	if !sample.Exhaustive() {
+		return []string{etcds.V3_4, etcds.V3_5_4, etcds.V3_7}
 	}
 	return etcds.All()
 }

@@ -19,9 +19,6 @@ func sprint(v any) string { return fmt.Sprint(v) }
 // targets returns the versions to restore a version's data for: one release of each minor version,
 // older and newer. The 3.5 release varies with the source, so that all three are covered.
 func targets(from string) []string {
-	if testing.Short() {
-		return []string{etcds.V3_7}
-	}
 	list := []string{etcds.V3_4, etcds.V3_5, etcds.V3_6, etcds.V3_7}
 	switch from {
 	case etcds.V3_5_4, etcds.V3_6:

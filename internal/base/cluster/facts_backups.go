@@ -71,9 +71,11 @@ type CopyFacts struct {
 	Stray bool `json:"stray,omitempty"`
 	// Bare is true if it is only the "member" subdirectory of a data dir, under any name.
 	Bare bool `json:"bare,omitempty"`
-	// Successor is set if a case has moved the directory aside or has built it. It is the first revision
-	// of the cluster that this case has built.
+	// Successor is set if a case has moved the directory aside or has built it. It is the first revision of
+	// the cluster that this case has built, or the revision of its source if the case has replaced no data yet.
 	Successor int64 `json:"successor,omitempty"`
+	// NeverServed is true if a case has built the directory, and has not put it in place.
+	NeverServed bool `json:"neverServed,omitempty"`
 	// Hazards is what the objects in its db show, such as their age and their cluster.
 	Hazards Known[Hazards] `json:"hazards,omitzero"`
 }

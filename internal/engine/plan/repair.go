@@ -175,11 +175,13 @@ func (r *repairer) bypassIfAPIIsDown(host string) action.Bypass {
 	return b
 }
 
-// SameOutage reports whether a repair that was planned for one diagnosis also fits another: the same
-// nodes need it, and the same members serve. Each host checks its own files.
+// SameOutage reports whether a repair that was planned for one diagnosis also fits another: its nodes still
+// need it, and the same members serve. Each host checks its own files. An outage on another node is left to the next repair.
 func SameOutage(before, now diagnose.Diagnosis) bool {
-	sameHosts := slices.EqualFunc(before.Outages, now.Outages, func(a, b diagnose.Outage) bool { return a.Host == b.Host })
-	return sameHosts && !now.AwaitsUpgrade() && slices.EqualFunc(before.Members, now.Members, func(a, b diagnose.MemberState) bool {
+	isOver := func(o diagnose.Outage) bool {
+		return !slices.ContainsFunc(now.Outages, func(n diagnose.Outage) bool { return n.Host == o.Host })
+	}
+	return !slices.ContainsFunc(before.Outages, isOver) && !now.AwaitsUpgrade() && slices.EqualFunc(before.Members, now.Members, func(a, b diagnose.MemberState) bool {
 		return (a.State == cluster.StateServing) == (b.State == cluster.StateServing)
 	})
 }

@@ -153,3 +153,18 @@ func TestRepairIsUndoneOnlyIfItHasChangedSomething(t *testing.T) {
 		}
 	}
 }
+
+func TestRepairFitsWhileItsNodesNeedIt(t *testing.T) {
+	outagesOn := func(hosts ...string) (d diagnose.Diagnosis) {
+		for _, h := range hosts {
+			d.Outages = append(d.Outages, diagnose.Outage{Host: h})
+		}
+		return d
+	}
+	if !plan.SameOutage(outagesOn("b"), outagesOn("a", "b")) {
+		t.Error("an outage on another node makes the repair stale")
+	}
+	if plan.SameOutage(outagesOn("a", "b"), outagesOn("b")) {
+		t.Error("a repair would change a node that works again")
+	}
+}

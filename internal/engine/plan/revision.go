@@ -41,7 +41,9 @@ func RevisionFloor(f cluster.Facts) int64 {
 			addIfIntact(m.Disk.Value.DB, m.Disk.Value.Damage)
 		}
 		for _, c := range h.Copies {
-			addIfIntact(c.Disk.Value.DB, c.Disk.Value.Damage)
+			if !c.NeverServed {
+				addIfIntact(c.Disk.Value.DB, c.Disk.Value.Damage)
+			}
 		}
 		for _, s := range h.Snapshots {
 			addIfIntact(s.DB, s.Damage)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"time"
 
@@ -25,6 +26,14 @@ import (
 // covers it: a later case has taken over, or some data is not what the case saw or wrote. Unless begun is set, the
 // plan must also still fit the diagnosis. It returns the new observation.
 func Recheck(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, begun bool) (workflow.Observation, error) {
+	now, err := recheck(ctx, w, fleet, caseDir, p, begun)
+	if p.Task.EditsSetup() && errors.Is(err, workflow.ErrStale) {
+		return recheck(ctx, w, fleet, caseDir, p, begun) // in a cluster that needs a repair, a member often misses one probe
+	}
+	return now, err
+}
+
+func recheck(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, begun bool) (workflow.Observation, error) {
 	c, err := caseDir.Load()
 	if err != nil {
 		return workflow.Observation{}, err

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/needs"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -22,6 +23,7 @@ func (g *gathering) addUnfinished(ctx context.Context) {
 	c, err := g.readCase(ctx, record)
 	if err != nil {
 		g.Facts.Unfinished = cluster.UnfinishedCase{Name: record.Name, Step: "?", Obstacle: i18n.ErrorText(err)}
+		g.choices.Attempts = []plan.Attempt{unreadAttempt(record, err)}
 		return
 	}
 	p, done := *c.Plan, ProgressOf(ctx, g.fleet, c)
@@ -60,7 +62,12 @@ func (g *gathering) undoneBy(ctx context.Context, rollback plan.Plan) []plan.Att
 // unverifiedAttempts returns a case and those that it has superseded, unless it has passed verification.
 func (g *gathering) unverifiedAttempts(ctx context.Context, record cluster.CaseRecord) []plan.Attempt {
 	c, err := g.readCase(ctx, record)
-	if err != nil || c.Verdict != nil && c.Verdict.Passed {
+	if err != nil {
+		unread := unreadAttempt(record, err)
+		unread.Unverified = record.Finished
+		return []plan.Attempt{unread}
+	}
+	if c.Verdict != nil && c.Verdict.Passed {
 		return nil
 	}
 	all := c.Plan.Attempts(ProgressOf(ctx, g.fleet, c))
@@ -75,10 +82,19 @@ func (g *gathering) addRecentLosses(ctx context.Context) {
 		g.choices.Attempts = g.unverifiedAttempts(ctx, record)
 	}
 	if record, built := g.Facts.Cases().RecentRollback(g.Facts.At); built > 0 && !g.Diagnosis.HasQuorum() {
-		if c, err := g.readCase(ctx, record); err == nil && !c.Plan.StartsQuorum() {
+		switch c, err := g.readCase(ctx, record); {
+		case err != nil:
+			g.choices.Rollback = plan.Attempt{Case: record.Name, Loss: unreadAttempt(record, err).Loss, Rollback: true, BuiltRevision: built}
+		case !c.Plan.StartsQuorum():
 			g.choices.Rollback = plan.Attempt{Case: c.Name, Loss: c.Plan.Loss, Rollback: true, BuiltRevision: built}
 		}
 	}
+}
+
+// unreadAttempt stands for a case that could not be read, and so may have lost anything.
+func unreadAttempt(record cluster.CaseRecord, cause error) plan.Attempt {
+	loss := selection.Loss{Revisions: cluster.From[int64](0, cause), Objects: cluster.From[int64](0, cause)}
+	return plan.Attempt{Case: record.Name, Loss: loss, BuiltRevision: record.BuiltRevision}
 }
 
 // continuesByItself reports whether an unfinished case with unchanged data is the way on. A repair is not,

@@ -181,17 +181,17 @@ func (all mirroredCases) leftoversOf(m cluster.Member) (out []snapshots.Leftover
 			continue
 		}
 		tag := ".salvor-" + c.Name // see plan.dirSwaps
-		add := func(successor int64, paths ...string) {
-			for _, path := range paths {
-				out = append(out, snapshots.Leftover{Path: path, Successor: successor})
+		add := func(l snapshots.Leftover, paths ...string) {
+			for _, l.Path = range paths {
+				out = append(out, l)
 			}
 		}
-		add(c.BuiltRevision, m.DataDir+tag, filepath.Join(m.DataDir, "member"+tag))
+		add(snapshots.Leftover{Successor: c.BuiltRevision}, m.DataDir+tag, filepath.Join(m.DataDir, "member"+tag))
 		switch built := []string{m.DataDir + tag + ".new", filepath.Join(m.DataDir, tag+".new")}; {
 		case c.movedData:
-			add(c.BuiltRevision, built...)
+			add(snapshots.Leftover{Successor: c.BuiltRevision, Built: true}, built...)
 		case c.keptMembersData && c.sourceRevision > 0: // it matters only once its source is gone
-			add(c.sourceRevision, built...)
+			add(snapshots.Leftover{Successor: c.sourceRevision, Built: true}, built...)
 		}
 	}
 	return out

@@ -27,7 +27,8 @@ func (h Host) readCopies(ctx context.Context, all []dataDirCopy) []cluster.CopyF
 		if !ok {
 			d = probe.TimedOut[cluster.DataDir]()
 		}
-		out[i] = cluster.CopyFacts{Path: c.path, PathBytes: cluster.BytesIfInvalidUTF8(c.path), Disk: d, Stray: c.stray, Bare: c.bare, Successor: c.successor}
+		out[i] = cluster.CopyFacts{Path: c.path, PathBytes: cluster.BytesIfInvalidUTF8(c.path), Disk: d, Stray: c.stray, Bare: c.bare,
+			Successor: c.leftover.Successor, NeverServed: c.leftover.Built}
 	}
 	slices.SortStableFunc(out, func(a, b cluster.CopyFacts) int {
 		x, y := a.Disk.Value.Log.Value, b.Disk.Value.Log.Value
@@ -55,6 +56,8 @@ type Leftover struct {
 	// Successor is the first revision of the cluster that the case has built. For a built directory that
 	// has replaced nothing yet, it is the revision of its source.
 	Successor int64
+	// Built is true for a directory that the case has built.
+	Built bool
 }
 
 // ReadLeftovers reads those of the leftovers that exist. Find skips them, because they matter only
@@ -63,7 +66,7 @@ func (h Host) ReadLeftovers(ctx context.Context, all []Leftover) []cluster.CopyF
 	found, _ := withFileTimeout(ctx, func() (found []dataDirCopy) {
 		for _, l := range all {
 			if bare := isBareMemberDir(l.Path); bare || isMemberDir(filepath.Join(l.Path, "member")) {
-				found = append(found, dataDirCopy{path: l.Path, stray: true, bare: bare, successor: l.Successor})
+				found = append(found, dataDirCopy{path: l.Path, stray: true, bare: bare, leftover: l})
 			}
 		}
 		return found

@@ -87,8 +87,8 @@ type dataDirCopy struct {
 	modified time.Time
 	// bare is set if path is the "member" directory itself, under any name.
 	stray, bare bool
-	// successor is set for a Leftover.
-	successor int64
+	// leftover is set if a case has left it.
+	leftover Leftover
 }
 
 func emptySearch() *snapshotSearch {
