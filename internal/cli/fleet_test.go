@@ -61,11 +61,11 @@ func TestIntegrationFleet(t *testing.T) {
 	s.run(0)
 	s.waitIdle()
 	s.must(exit.OK, "backup", "--prove")
-	clusters := waitForFleet(t, s.path("salvor.yaml"), func(r fleet.Row) bool { return r.State.Safe() })
+	clusters := waitForFleet(t, s.path("salvor.yaml"), func(r fleet.Row) bool { return status.IsSafe(r.State) })
 	var direct status.Report
 	s.document(exit.OK, &direct, "status", "--budget", "2m")
 	waitForFleet(t, s.path("salvor.yaml"), func(r fleet.Row) bool {
-		sameStates := slices.EqualFunc(r.Status.Checks(), direct.Checks(), func(a, b status.NamedCheck) bool { return a.State.Safe() == b.State.Safe() })
+		sameStates := slices.EqualFunc(r.Status.Checks(), direct.Checks(), func(a, b status.NamedCheck) bool { return status.IsSafe(a.State) == status.IsSafe(b.State) })
 		return sameStates && r.Status.Backup.ID == direct.Backup.ID && r.Status.Certificates.Expires.Equal(direct.Certificates.Expires)
 	})
 	whenSafe := func(format string) (r processResult) { // on a busy machine, the log can lag for a round

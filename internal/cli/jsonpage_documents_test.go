@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/audit"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/upgrade"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -118,14 +119,18 @@ func forms() map[reflect.Type]jsondoc.Form {
 		steps = append(steps, jsondoc.Kind{Name: string(a.Kind()), Of: reflect.TypeOf(a)})
 	}
 	return map[reflect.Type]jsondoc.Form{
-		reflect.TypeFor[any]():              {Word: "any JSON"},
-		reflect.TypeFor[cluster.ID]():       {Word: "ID"},
-		reflect.TypeFor[cluster.Duration](): {Word: "duration"},
-		reflect.TypeFor[cluster.Config]():   {Word: "[configuration](#configuration)"},
-		reflect.TypeFor[rules.Code]():       {Word: "[code](failures.md)"},
-		reflect.TypeFor[i18n.Text]():        {As: reflect.TypeFor[textForm]()},
-		reflect.TypeFor[plan.Step]():        {As: reflect.TypeFor[stepForm]()},
-		reflect.TypeFor[action.Action]():    {Kinds: steps},
+		reflect.TypeFor[any]():                  {Word: "any JSON"},
+		reflect.TypeFor[cluster.ID]():           {Word: "ID"},
+		reflect.TypeFor[cluster.Duration]():     {Word: "duration"},
+		reflect.TypeFor[cluster.Config]():       {Word: "[configuration](#configuration)"},
+		reflect.TypeFor[rules.Code]():           {Word: "[code](failures.md)"},
+		reflect.TypeFor[status.State]():         {Word: "`ok`, `remark`, `unknown` or `problem`"},
+		reflect.TypeFor[audit.Grade]():          {Word: "`pass`, `unknown`, `warn` or `fail`"},
+		reflect.TypeFor[chain.LinkState]():      {Word: "string"},
+		reflect.TypeFor[casefile.CheckResult](): {Word: "string"},
+		reflect.TypeFor[i18n.Text]():            {As: reflect.TypeFor[textForm]()},
+		reflect.TypeFor[plan.Step]():            {As: reflect.TypeFor[stepForm]()},
+		reflect.TypeFor[action.Action]():        {Kinds: steps},
 	}
 }
 
@@ -202,7 +207,6 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[nodehealth.NodeStatus]():   "Node",
 		reflect.TypeFor[nodehealth.State]():        "State of a node",
 		reflect.TypeFor[agentsetup.Check]():        "Agent check",
-		reflect.TypeFor[status.State]():            "State of a status check",
 		reflect.TypeFor[status.Health]():           "Health status",
 		reflect.TypeFor[status.Backup]():           "Proven backup status",
 		reflect.TypeFor[status.Log]():              "Shipped log status",

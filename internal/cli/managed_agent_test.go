@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/workflow/fleet"
 	"github.com/salvor-project/salvor/internal/workflow/protect"
+	"github.com/salvor-project/salvor/internal/workflow/status"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/ports"
@@ -128,7 +129,7 @@ func TestIntegrationManagedAgentAndGuard(t *testing.T) {
 	useToken("expired")
 	waitForMatch(t, alerts.String, `"failure".*status 401.*log in again`)
 	waitForMatch(t, alerts.String, `"finding"`)
-	waitForFleet(t, s.at("salvor.yaml"), func(r fleet.Row) bool { return !r.Status.Health.State.Safe() && r.Status.Agent != nil })
+	waitForFleet(t, s.at("salvor.yaml"), func(r fleet.Row) bool { return !status.IsSafe(r.Status.Health.State) && r.Status.Agent != nil })
 
 	cfg.Drill = cluster.Drill{Schedule: "0 * * * *", Programs: filepath.Dir(apiserver.Program(t))}
 	cfg.Backup.Unproven = true // a test restore would start a second API server
@@ -136,5 +137,7 @@ func TestIntegrationManagedAgentAndGuard(t *testing.T) {
 	waitForMatch(t, alerts.String, `"finding-recovery"`)
 	waitForMatch(t, log.String, `drill of backup .* findings: 0`)
 	waitForMatch(t, log.String, `pruned backup`)
-	waitForFleet(t, s.at("salvor.yaml"), func(r fleet.Row) bool { return r.Status.Managed && r.Status.Agent == nil && r.Status.Log.State.Safe() })
+	waitForFleet(t, s.at("salvor.yaml"), func(r fleet.Row) bool {
+		return r.Status.Managed && r.Status.Agent == nil && status.IsSafe(r.Status.Log.State)
+	})
 }

@@ -45,7 +45,7 @@ func TestIntegrationRecoveryKeyVerifiesTheSigner(t *testing.T) {
 	s.must(exit.Stopped, "apply", s.newestCase().Dir, "--accept-loss", "unknown").wantStderr(t, "UNTRUSTED")
 	s.runWithoutConfig(exit.Stopped, append([]string{"snapshot", "restore", "vault:newest", "--data-dir", s.cluster.DataDir("m1")}, single...)...).wantStderr(t, "UNTRUSTED", "--trust")
 	for _, command := range extract {
-		s.runWithoutConfig(exit.OK, append(command, single...)...).wantStderr(t, "UNTRUSTED", own.Verify)
+		s.runWithoutConfig(exit.Stopped, append(command, single...)...).wantStderr(t, "UNTRUSTED", own.Verify, "--trust")
 	}
 	if exists(s.cluster.DataDir("m1")) {
 		t.Fatal("an untrusted backup was restored")

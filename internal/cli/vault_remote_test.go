@@ -78,7 +78,7 @@ func TestIntegrationVaultRemoteTargets(t *testing.T) {
 	check(t, k.cluster.KillAll())
 	check(t, os.RemoveAll(k.path("far")))
 	target := fmt.Sprintf("s3://plane/prod?endpoint=%s&pathStyle=true&credentials=%s", url.QueryEscape("http://"+s3.Endpoint), url.QueryEscape(k.path("credentials")))
-	e = k.runWithoutConfig(exit.OK, "vault", "get", "--target", target, "--identity", k.path("key.txt"), "--snapshot", k.path("snap.db"), "--salvor-yaml", k.path("was.yaml"))
+	e = k.runWithoutConfig(exit.OK, "vault", "get", "--trust", k.signer(), "--target", target, "--identity", k.path("key.txt"), "--snapshot", k.path("snap.db"), "--salvor-yaml", k.path("was.yaml"))
 	if !strings.Contains(e.out, id) {
 		t.Errorf("did not fetch the newest proven backup:\n%s", e.out)
 	}

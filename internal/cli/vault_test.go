@@ -146,13 +146,14 @@ func TestIntegrationVaultAllLost(t *testing.T) {
 		check(t, os.RemoveAll(m.DataDir))
 	}
 	check(t, os.RemoveAll(k.path("disk1")))
+	signer := k.signer()
 	// Simulate a fresh host: the only salvor.yaml is the one in the backup.
 	was, err := os.ReadFile(k.path("salvor.yaml"))
 	check(t, err)
 	check(t, os.Rename(k.path("salvor.yaml"), k.path("was.yaml")))
 	blank := []string{"--target", k.path("disk2"), "--identity", k.path("key.txt")}
 	k.runWithoutConfig(exit.OK, append([]string{"vault", "ls"}, blank...)...)
-	e := k.runWithoutConfig(exit.OK, append([]string{"vault", "get", "--snapshot", k.path("snap.db"), "--bundle", k.path("plane"), "--salvor-yaml", k.path("salvor.yaml")}, blank...)...)
+	e := k.runWithoutConfig(exit.OK, append([]string{"vault", "get", "--trust", signer, "--snapshot", k.path("snap.db"), "--bundle", k.path("plane"), "--salvor-yaml", k.path("salvor.yaml")}, blank...)...)
 	if !strings.Contains(e.out, id) || !strings.Contains(e.out, "proven 20") {
 		t.Errorf("the output does not name the proven backup:\n%s", e.out)
 	}
@@ -208,6 +209,14 @@ func (k *vaultFixture) runWithoutConfig(code int, args ...string) processResult 
 	e := k.execWithoutConfig(args)
 	e.must(k.t, code)
 	return e
+}
+
+// signer returns the verification key of the vault, which the key file of the fixture does not name.
+func (k *vaultFixture) signer() string {
+	k.t.Helper()
+	public, _, err := backup.SigningKey(k.path("sign"))
+	check(k.t, err)
+	return public
 }
 
 func (k *vaultFixture) execWithoutConfig(args []string) processResult {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"regexp"
 	"testing"
 
 	"filippo.io/age"
@@ -21,6 +22,9 @@ func TestIntegrationReleasedK3sBackup(t *testing.T) {
 		vault := " --identity identity.txt --target " + a.dir + "/vault"
 		a.salvor("vault ls"+vault).want(t, 0, "passed")
 		a.salvor("vault check"+vault).want(t, 0, "intact")
+		refused := a.salvor("vault get --bundle bundle" + vault) // that key file names no signer
+		refused.want(t, 20, "--trust")
+		vault += " --trust " + regexp.MustCompile(`salvor-verify-1:[\w+/=-]+`).FindString(refused.out)
 		a.salvor("vault get --bundle bundle"+vault).want(t, 0)
 		a.salvor(fmt.Sprint("export vault:newest --to out --recipient ", key.Recipient(), vault)).want(t, 0)
 

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -95,10 +96,10 @@ func (f *Fleet) Add(d fleet.Document, t cluster.VaultTarget) {
 func Healthy(name string, age time.Duration) fleet.Document {
 	const day = 24 * time.Hour
 	at := time.Now().UTC().Add(-age)
-	ok := func(text i18n.Text) status.Check { return status.Check{State: status.OK, Text: text} }
+	ok := func(text i18n.Text) status.Check { return status.Passed(verdict.Read("test", nil), text) }
 	return fleet.Document{Version: 1, Object: heartbeat.Key(name, "test", at), Published: at, Checked: at,
 		Every: cluster.Duration(time.Minute), Agent: "root@cp-1", KubeSystemUID: "uid",
-		Report: status.Report{Cluster: name, At: at, Safe: true, State: status.OK,
+		Report: status.Report{Cluster: name, At: at, Safe: true, State: ok(i18n.Text{}).State,
 			Health:       status.Health{Check: ok(i18n.Textf("all %d etcd members are serving", 3)), Scenario: diagnose.Healthy},
 			Backup:       status.Backup{Check: ok(i18n.Textf("proven, %s old; %s", "23m", i18n.Textf("%d copies", 2))), Created: at.Add(-23 * time.Minute), Copies: []string{"s3", "disk"}},
 			Log:          status.Log{Check: ok(i18n.Textf("current, %s behind", "1s")), Targets: []raftlog.Status{{Target: "s3", State: raftlog.UpToDate, Last: 20361, BehindSeconds: 1}}},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 )
 
 // Record is the result of one drill.
@@ -116,10 +117,27 @@ func (r Record) Uncounted() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.Objects)), func(name string) bool { return r.Objects[name] >= 0 })
 }
 
-// Succeeded reports whether no phase has failed.
-func (r Record) Succeeded() bool {
-	return !slices.ContainsFunc(r.Phases, func(p Phase) bool { return p.Error != "" })
+// Result combines the results of the phases. It is unknown before the first one.
+func (r Record) Result() verdict.Result[verdict.Plain] {
+	var all []verdict.Result[verdict.Plain]
+	for _, p := range r.Phases {
+		switch {
+		case p.Error != "":
+			all = append(all, verdict.Fail[verdict.Plain]())
+		case p.Skipped:
+			all = append(all, verdict.Skip[verdict.Plain]())
+		default:
+			all = append(all, verdict.Pass[verdict.Plain](verdict.Read(p.Name, nil)))
+		}
+	}
+	return verdict.Combine(all...)
 }
+
+// Succeeded reports whether the drill has tested something, and no phase has failed.
+func (r Record) Succeeded() bool { return r.Result().Passed() }
+
+// Failed reports whether a phase has failed.
+func (r Record) Failed() bool { return r.Result().Outcome() == verdict.Failed }
 
 var errSkipped = i18n.Errorf("skipped")
 

@@ -81,7 +81,7 @@ func Inside(ctx context.Context, in io.Reader, out io.Writer) error {
 		try("pod", 3*time.Minute, p.checkScheduling)
 		try(ObjectsPhase, 20*time.Minute, p.countObjects)
 	}
-	if ctx.Err() != nil && p.Succeeded() {
+	if ctx.Err() != nil && !p.Failed() {
 		return context.Cause(ctx)
 	}
 	p.abort(nil)

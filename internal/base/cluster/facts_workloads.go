@@ -17,6 +17,8 @@ type Workloads struct {
 	SystemPodsSince time.Time `json:"systemPodsSince,omitzero"`
 	// Sandboxes has the last failure of each node that gives pods no sandbox. Only an administrator learns of other nodes.
 	Sandboxes []SandboxFailure `json:"sandboxes,omitempty"`
+	// SandboxesUnknown says why the kubelet's log could not be read, if one of the node's pods has no sandbox.
+	SandboxesUnknown string `json:"sandboxesUnknown,omitempty"`
 	// AddOns lists the pods of the network, Service and DNS add-ons that fail, or that may explain a failed request.
 	AddOns []AddOnPod `json:"addOns,omitempty"`
 	// ServiceIP is a connection to the Service "kubernetes", and DNS a query to the address that the kubelet gives to pods.

@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// ApproveSigner asks whether to restore a backup with an untrusted signer, and refuses without a terminal.
+// ApproveSigner asks whether to use a backup with an untrusted signer, and refuses without a terminal.
 // signer is empty for a trusted backup.
 func ApproveSigner(ctx context.Context, ui *console.UI, signer string) error {
 	switch {
@@ -18,16 +18,6 @@ func ApproveSigner(ctx context.Context, ui *console.UI, signer string) error {
 		return refuseUntrusted(plan.UntrustedWarning(signer))
 	}
 	return askUntrusted(ctx, ui, plan.UntrustedWarning(signer))
-}
-
-// ApproveExtraction is like ApproveSigner for a command that only extracts a backup. Without a terminal it
-// warns, because a recovery key that names no signer must still open its backups.
-func ApproveExtraction(ctx context.Context, ui *console.UI, signer string) error {
-	if signer != "" && !ui.Interactive() {
-		ui.Noticef("warning: %s", plan.UntrustedWarning(signer))
-		return nil
-	}
-	return ApproveSigner(ctx, ui, signer)
 }
 
 func askUntrusted(ctx context.Context, ui *console.UI, warning i18n.Text) error {

@@ -29,7 +29,8 @@ a check reaches the grade in --fail-on. Use -o md or -o html to get a report.`,
 	c.Flags().StringVar(&failOn, "fail-on", "warn", "exit with 3 at this grade or worse: unknown, warn or fail")
 	c.Flags().StringVar(&golden, "golden", "", "also save the images and binaries of a control plane host in this new `DIR`")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if !audit.Grade(failOn).AtLeast(audit.Unknown) { // "pass", or not a grade
+		var limit audit.Grade
+		if limit.UnmarshalText([]byte(failOn)) != nil || limit.Passed() {
 			return exit.Usagef("invalid --fail-on %s: use unknown, warn or fail", failOn)
 		}
 		return sess.WithFleet(func(fleet *rpc.Fleet) error {
@@ -41,7 +42,7 @@ a check reaches the grade in --fail-on. Use -o md or -o html to get a report.`,
 				sess.UI.Noticef("Writing images and binaries to %s …", golden)
 				err = readiness.Golden(c.Context(), fleet, golden)
 			}
-			return exit.IfFindings(found.Grade.AtLeast(audit.Grade(failOn)), err)
+			return exit.IfFindings(found.Grade.Compare(limit) >= 0, err)
 		})
 	}
 	return c

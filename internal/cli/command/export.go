@@ -67,7 +67,7 @@ each one is encrypted with age.
 			return err
 		}
 		defer source.Close()
-		if err := caserun.ApproveExtraction(c.Context(), sess.UI, source.Info().UntrustedSigner); err != nil {
+		if err := caserun.ApproveSigner(c.Context(), sess.UI, source.Info().UntrustedSigner); err != nil {
 			return err
 		}
 		r, err := export.To(c.Context(), source, o.to, o.export)

@@ -10,13 +10,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow/fleet"
-	"github.com/salvor-project/salvor/internal/workflow/status"
 )
 
 // Without --verbose, these limits keep the output on one screen.
@@ -62,7 +62,7 @@ status is missing, old or not trusted is not safe. Use -o prometheus to get metr
 }
 
 func showFleet(ui *console.UI, o fleet.Overview) {
-	unsafe, unknown, passing := o.Count(status.Problem), o.Count(status.Unknown), o.Count(status.OK, status.Remark)
+	unsafe, unknown, passing := o.Count(verdict.Failed), o.Count(verdict.Unknown), o.Count(verdict.Passed, verdict.Warned)
 	if partly := o.PartlyProtected(); partly > 0 {
 		ui.Linef("Clusters: %d not safe, %d unknown, %d partly protected, %d safe.", unsafe, unknown, partly, passing-partly)
 	} else {
@@ -77,7 +77,7 @@ func showFleet(ui *console.UI, o fleet.Overview) {
 		ui.Linef("Not shown: %d. Pass --verbose to list all clusters.", hidden)
 	}
 	for i, r := range rows {
-		if r.State == status.OK || !ui.Verbose && i == fleetReasons {
+		if r.State.Good() || !ui.Verbose && i == fleetReasons {
 			break
 		}
 		if i == 0 {

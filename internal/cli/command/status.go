@@ -21,9 +21,10 @@ func Status(sess *session.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show whether the cluster is healthy and could be recovered",
-		Long: `Show the cluster's health, the newest proven backup, the lag of the shipped log,
-the next certificate expiry, the last drill and any open quarantine, followed by
-the command to run next. Nothing is changed, and no private key is needed.
+		Long: `Show the cluster's health, its agents, the newest proven backup, the lag of the
+shipped log, the next certificate expiry, the last drill and any open quarantine,
+followed by the command to run next. Nothing is changed, and no private key is
+needed.
 
 The exit code is 0 if the cluster is safe, and 3 if a check fails or its result
 is unknown. A safe cluster survives the loss of all control plane nodes: a proven

@@ -17,7 +17,7 @@ const (
 	maxNameWidth = 40
 )
 
-// showStatus prints a report in at most eleven lines, plus the versions during an upgrade.
+// showStatus prints a report in one line for each check, plus the versions during an upgrade.
 func showStatus(ui *console.UI, r status.Report) {
 	name := fitStatus(r.Cluster, maxNameWidth)
 	switch {
@@ -42,13 +42,18 @@ func showStatus(ui *console.UI, r status.Report) {
 		rows = append(rows, row(i18n.Textf("Survives"), r.Survival.Check))
 	}
 	if r.Agent != nil {
-		rows = append(rows, row(i18n.Textf("Agent"), r.Agent.Check))
+		rows = append(rows, row(r.AgentLabel(), r.Agent.Check))
 	}
 	if !r.Managed {
 		rows = append(rows, row(i18n.Textf("Shipped log"), r.Log.Check), row(i18n.Textf("Certificates"), r.Certificates.Check))
 	}
 	rows = append(rows, row(i18n.Textf("Drill"), r.Drill.Check), row(i18n.Textf("Quarantine"), r.Quarantine.Check))
 	ui.Table(report.Table{Head: []string{"", ""}, Rows: rows})
+	for _, c := range r.Checks() {
+		if ui.Verbose && len(c.Facts) > 0 {
+			ui.Linef("%s rests on: %s.", c.Label, report.FactList(c.Facts))
+		}
+	}
 	if u := r.Health.Upgrade; u != nil {
 		showUpgrade(ui, u)
 	}
@@ -64,8 +69,12 @@ func showUpgrade(ui *console.UI, u *diagnose.Upgrade) {
 	}
 }
 
+// statusMark gives a check that does not apply a tick too.
 func statusMark(s status.State) report.Mark {
-	return map[status.State]report.Mark{status.OK: report.MarkGood, status.Remark: report.MarkWarn, status.Unknown: report.MarkOpen, status.Problem: report.MarkBad}[s]
+	if s.Good() {
+		return report.MarkGood
+	}
+	return report.MarkOf(s)
 }
 
 // fitStatus escapes a text and cuts it to one line of at most width columns.

@@ -148,7 +148,7 @@ func runVaultGet(ctx context.Context, sess *session.Session, v *backup.Vault, na
 		}
 	}
 	signer, err := v.UntrustedSigner(ctx)
-	if err := cmp.Or(err, caserun.ApproveExtraction(ctx, sess.UI, signer)); err != nil {
+	if err := cmp.Or(err, caserun.ApproveSigner(ctx, sess.UI, signer)); err != nil {
 		return err
 	}
 	var result FetchedDocument

@@ -57,6 +57,7 @@ func (sess *Session) LoadConfig() (cluster.Config, error) {
 	if err := sess.Need.Check(cfg.Profile()); err != nil {
 		return cluster.Config{}, err
 	}
+	sess.ssh.loaded.Store(&cfg)
 	return cfg, nil
 }
 

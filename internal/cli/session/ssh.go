@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -25,6 +26,8 @@ type sshState struct {
 	// firstUpload reports one upload for all hosts.
 	firstUpload *sync.Once
 	uploads     *uploadProgress
+	// loaded is the configuration that was read last. It says which hosts are control plane nodes.
+	loaded atomic.Pointer[cluster.Config]
 	// discovered is the configuration in use, if it is not from a file.
 	discovered *cluster.Config
 }
@@ -39,6 +42,9 @@ func (sess *Session) SSHTransport(h cluster.Host) (*ssh.Transport, error) {
 	sess.initSSH()
 	if sess.ssh.discovered != nil || h.Name == h.Address {
 		o.AcceptArgs = strings.Join(append([]string{cmdline.QuoteShell(h.Address)}, SSHFlags(h)...), " ")
+	}
+	if cfg := sess.ssh.loaded.Load(); cfg != nil { // before that, the operator has named each host
+		o.Worker = !cfg.IsControlPlane(h.Name)
 	}
 	o.Keys, o.Binary, o.Uploaded = sess.ssh.keys, sess.ssh.binary, sess.reportUpload
 	if uploads := sess.ssh.uploads; uploads != nil {

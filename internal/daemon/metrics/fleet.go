@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/workflow/fleet"
+	"github.com/salvor-project/salvor/internal/workflow/status"
 )
 
 // StatusPublisher returns the metrics of an agent that publishes its status to a target.
@@ -30,16 +31,16 @@ func (s *Set) addFleetRow(r fleet.Row) {
 			s.Add(name, help, float64(t.Unix()), "cluster", r.ID)
 		}
 	}
-	s.Add("salvor_fleet_safe", "1 if the cluster is known to be healthy and recoverable.", Bool(r.State.Safe()), "cluster", r.ID)
+	s.Add("salvor_fleet_safe", "1 if the cluster is known to be healthy and recoverable.", Bool(status.IsSafe(r.State)), "cluster", r.ID)
 	for _, f := range r.Findings {
-		s.Add("salvor_fleet_finding", "1 for each problem with the published status.", 1, "cluster", r.ID, "code", string(f.Code), "state", string(f.State))
+		s.Add("salvor_fleet_finding", "1 for each problem with the published status.", 1, "cluster", r.ID, "code", string(f.Code), "state", f.State.String())
 	}
 	addTime("salvor_fleet_status_timestamp_seconds", "When an agent last observed the cluster.", r.Observed())
 	if r.Status == nil {
 		return
 	}
 	for _, c := range r.Status.Checks() {
-		s.Add("salvor_fleet_check_state", "Result of a check: 0 ok, 1 remark, 2 unknown, 3 problem.", float64(c.State.Severity()), "cluster", r.ID, "check", c.Name)
+		s.Add("salvor_fleet_check_state", "Result of a check: 0 ok, 1 remark, 2 unknown, 3 problem.", float64(status.Severity(c.State)), "cluster", r.ID, "check", c.Name)
 	}
 	addTime("salvor_fleet_backup_timestamp_seconds", "When the newest proven backup was taken.", r.Status.Backup.Created)
 	addTime("salvor_fleet_certificate_expiry_timestamp_seconds", "When the next certificate expires.", r.Status.Certificates.Expires)

@@ -76,7 +76,7 @@ const KindAwaitProgram Kind = "await-program"
 // AwaitProgram waits until a program on the step's host keeps running.
 type AwaitProgram struct {
 	Name string `json:"name"`
-	// Unit is its systemd unit, or Manifest the path of its static pod.
+	// Unit is its systemd unit, or Manifest the path of its static pod. Without either, it is the static pod of that name.
 	Unit     string `json:"unit,omitempty"`
 	Manifest string `json:"manifest,omitempty"`
 }

@@ -3,44 +3,47 @@
 package audit
 
 import (
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// Grade is the result of one check.
-type Grade string
+// Grade is the result of one check. One that has passed has found no problem in what it has observed.
+type Grade = verdict.Result[grades]
 
-// The grades, from best to worst.
-const (
-	// Pass means that the check found no problem.
-	Pass Grade = "pass"
-	// Unknown means that the check could not be made.
-	Unknown Grade = "unknown"
-	// Warn means that a disaster is more likely, or would take longer to recover from.
-	Warn Grade = "warn"
-	// Fail means that a disaster could lose data or the cluster.
-	Fail Grade = "fail"
-)
+type grades struct{}
 
-// Grades returns all grades, from best to worst.
-func Grades() []Grade { return []Grade{Pass, Unknown, Warn, Fail} }
-
-// AtLeast reports whether g is as bad as other, or worse.
-func (g Grade) AtLeast(other Grade) bool {
-	return slices.Index(Grades(), g) >= slices.Index(Grades(), other)
+func (grades) Words() []verdict.Word {
+	return []verdict.Word{{Outcome: verdict.Passed, Text: "pass"}, {Outcome: verdict.Unknown, Text: "unknown"},
+		{Outcome: verdict.Warned, Text: "warn"}, {Outcome: verdict.Failed, Text: "fail"}}
 }
+
+// The grades of a check that has not passed, from best to worst.
+var (
+	// Unknown means that the check could not be made.
+	Unknown Grade
+	// Warn means that a disaster is more likely, or would take longer to recover from.
+	Warn = verdict.Warn[grades]()
+	// Fail means that a disaster could lose data or the cluster.
+	Fail = verdict.Fail[grades]()
+)
 
 // Item is the result of one check in the checklist.
 type Item struct {
 	// Check is the check's stable name.
 	Check string `json:"check"`
-	Grade Grade  `json:"grade"`
+	// Grade is "pass" if no problem was found, "unknown" if the check could not be made, "warn" if a disaster is more
+	// likely or would take longer to recover from, and "fail" if a disaster could lose data or the cluster.
+	Grade Grade `json:"grade"`
+	// Facts names the facts that a passed check rests on.
+	Facts []string `json:"facts,omitempty"`
 	// Notes describe what is wrong and what to do about it.
 	Notes []i18n.Text `json:"notes,omitempty"`
 }
@@ -50,8 +53,18 @@ func (i *Item) note(g Grade, t i18n.Text) {
 	if !slices.ContainsFunc(i.Notes, func(x i18n.Text) bool { return x.String() == t.String() }) {
 		i.Notes = append(i.Notes, t)
 	}
-	if g.AtLeast(i.Grade) {
-		i.Grade = g
+	i.Grade = verdict.Combine(i.Grade, g)
+}
+
+// conclude lets an item without notes pass, if its evidence was observed.
+func (i *Item) conclude(e verdict.Evidence) {
+	if len(i.Notes) > 0 {
+		return
+	}
+	if i.Grade = verdict.Pass[grades](e); i.Grade.Passed() {
+		i.Facts = e.Names()
+	} else {
+		i.unknown(e.Missing())
 	}
 }
 
@@ -116,29 +129,65 @@ type Input struct {
 
 // Evaluate runs every check that applies to the configuration.
 func Evaluate(s Input) Audit {
-	a := Audit{Cluster: s.Facts.Config.Cluster, At: s.Facts.At, Grade: Pass}
+	a := Audit{Cluster: s.Facts.Config.Cluster, At: s.Facts.At}
 	cfg := s.Facts.Config
 	k8s, ownHosts := len(cfg.APIServers()) > 0, cfg.Managed == nil
+	settings, backups, hosts := verdict.Read("salvor.yaml", nil), verdict.Observed("vault: backups", s.Backups), ofEach("audit", s.Hosts)
+	contents := verdict.Observed("vault: contents of the newest backup", s.Backups.Value.Missing)
+	var all []Grade
 	for _, c := range []struct {
-		name    string
-		judge   func(Input, *Item)
-		applies bool
+		name     string
+		judge    func(Input, *Item)
+		evidence verdict.Evidence
+		applies  bool
 	}{
-		{"health", Input.checkHealth, true}, {"backups", Input.checkBackups, true}, {"keys", Input.keys, ownHosts}, {"complete", Input.keys, !ownHosts},
-		{"drill", Input.drill, k8s && cfg.Vault != nil || !s.Drill.Value.At.IsZero()}, {"alarm", Input.checkAlerting, true},
-		{"certificates", Input.certificates, ownHosts}, {"failure-domains", Input.failureDomains, ownHosts}, {"clocks", Input.checkClocks, ownHosts}, {"write-caches", Input.checkWriteCaches, ownHosts},
-		{"load-balancer", Input.balancer, k8s && ownHosts}, {"rebuild", Input.rebuild, k8s && ownHosts}, {"volumes", Input.volumes, k8s}, {"api-versions", Input.checkAPIVersions, k8s},
-		{"heal", Input.checkHealers, len(cfg.Heal.May) > 0}, {"standby", Input.checkStandby, cfg.Standby.Of != ""}, {"power", Input.checkPower, cfg.Power.UPS != ""},
+		{"health", Input.checkHealth, diagnose.HealthEvidence(s.Facts), true},
+		{"backups", Input.checkBackups, backups, true},
+		{"keys", Input.keys, contents, ownHosts},
+		{"complete", Input.keys, contents, !ownHosts},
+		{"drill", Input.drill, verdict.Observed("vault: last drill", s.Drill), k8s && cfg.Vault != nil || !s.Drill.Value.At.IsZero()},
+		{"alarm", Input.checkAlerting, settings, true},
+		{"certificates", Input.certificates, certs.Evidence(s.Certificates), ownHosts},
+		{"failure-domains", Input.failureDomains, slices.Concat(settings, hosts), ownHosts},
+		{"clocks", Input.checkClocks, s.ofClocks(), ownHosts},
+		{"write-caches", Input.checkWriteCaches, hosts, ownHosts},
+		{"load-balancer", Input.balancer, hosts, k8s && ownHosts},
+		{"rebuild", Input.rebuild, hosts, k8s && ownHosts},
+		{"volumes", Input.volumes, verdict.Observed("API: objects", s.Objects), k8s},
+		{"api-versions", Input.checkAPIVersions, hosts, k8s},
+		{"heal", Input.checkHealers, ofEach("healer", s.Healers), len(cfg.Heal.May) > 0},
+		{"standby", Input.checkStandby, verdict.Observed("standby", s.Standby), cfg.Standby.Of != ""},
+		{"power", Input.checkPower, settings, cfg.Power.UPS != ""},
 	} {
 		if !c.applies {
 			continue
 		}
-		item := Item{Check: c.name, Grade: Pass}
+		item := Item{Check: c.name}
 		c.judge(s, &item)
-		a.Items = append(a.Items, item)
-		if item.Grade.AtLeast(a.Grade) {
-			a.Grade = item.Grade
+		item.conclude(c.evidence)
+		a.Items, all = append(a.Items, item), append(all, item.Grade)
+	}
+	a.Grade = verdict.Combine(all...)
+	return a
+}
+
+// ofEach returns the evidence of one fact about each host.
+func ofEach[T any](name string, byHost map[string]cluster.Known[T]) (e verdict.Evidence) {
+	for _, host := range slices.Sorted(maps.Keys(byHost)) {
+		e = append(e, verdict.Observed(host+": "+name, byHost[host])...)
+	}
+	return e
+}
+
+func (s Input) ofClocks() (e verdict.Evidence) {
+	for _, h := range s.Facts.Hosts {
+		switch c, _ := s.Facts.Config.Host(h.Name); {
+		case c.Gone:
+		case c.Via == cluster.ViaChild:
+			e = append(e, verdict.Lookup(h.Name, &h, "reached")...)
+		default:
+			e = append(e, verdict.Lookup(h.Name, &h, "node.clock.synchronized")...)
 		}
 	}
-	return a
+	return e
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
@@ -91,9 +92,9 @@ func TestGrades(t *testing.T) {
 		s := passingInput()
 		x.spoil(&s)
 		a := Evaluate(s)
-		got := string(a.Grade)
+		got := a.Grade.String()
 		for _, i := range a.Items {
-			if i.Grade != Pass {
+			if i.Grade != pass {
 				got += " " + i.Check
 			}
 		}
@@ -104,7 +105,7 @@ func TestGrades(t *testing.T) {
 }
 
 func TestOnlyAPassedCheckIsTitledWithTheGoodState(t *testing.T) {
-	for grade, want := range map[Grade]string{Pass: "Every PVC has a backup", Unknown: "PVC backups", Warn: "PVC backups", Fail: "PVC backups"} {
+	for grade, want := range map[Grade]string{pass: "Every PVC has a backup", Unknown: "PVC backups", Warn: "PVC backups", Fail: "PVC backups"} {
 		if got := (Item{Check: "volumes", Grade: grade}).Title().String(); got != want {
 			t.Errorf("%s: got %q, want %q", grade, got, want)
 		}
@@ -176,3 +177,6 @@ func TestAnUnreadTargetMayHaveBackups(t *testing.T) {
 		}
 	}
 }
+
+// pass is the result of a check that has passed.
+var pass = verdict.Pass[grades](verdict.Read("test", nil))

@@ -6,7 +6,7 @@ import "github.com/salvor-project/salvor/internal/base/i18n"
 // because "Every PVC has a backup" beside a warning would state the opposite of the result.
 func (i Item) Title() i18n.Text {
 	subject, confirmed := titles(i.Check)
-	if i.Grade == Pass && !confirmed.IsZero() {
+	if i.Grade.Passed() && !confirmed.IsZero() {
 		return confirmed
 	}
 	return subject

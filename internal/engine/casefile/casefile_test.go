@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/salvor-project/salvor/internal/base/verdict"
 )
 
 func TestJournalSurvivesATornLine(t *testing.T) {
@@ -72,7 +74,7 @@ func TestDirectory(t *testing.T) {
 	if _, err := Open(f.Dir); err == nil {
 		t.Fatal("an empty directory was opened as a case")
 	}
-	want := Verdict{Passed: true, Checks: []Check{{Name: "members", Result: Passed}}}
+	want := Verdict{Passed: true, Checks: []Check{{Name: "members", Result: hasPassed}}}
 	if err := f.Write(VerdictFile, want); err != nil {
 		t.Fatal(err)
 	}
@@ -84,3 +86,6 @@ func TestDirectory(t *testing.T) {
 		t.Fatalf("loaded %+v\n%s", c, diff)
 	}
 }
+
+// hasPassed is the result of a check that has passed.
+var hasPassed = verdict.Pass[verdict.Plain](verdict.Read("test", nil))

@@ -1,16 +1,18 @@
 package casefile
 
 import (
+	"encoding/json"
 	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 )
 
 // Verdict is the result of verification after a recovery.
 type Verdict struct {
 	At time.Time `json:"at"`
-	// Passed is true only if no check failed or has an unknown result.
+	// Passed is true only if no check has failed, and only optional ones have an unknown result.
 	Passed bool    `json:"passed"`
 	Checks []Check `json:"checks"`
 }
@@ -23,8 +25,13 @@ type Check struct {
 	// "controllers", "nodes", "pods", "pod-links", "endpoints" and "load-balancer". "steps" appears only if some steps did not
 	// complete, "source" only if the data was recovered from a damaged db, and "quota" only after
 	// a NOSPACE alarm.
-	Name   string  `json:"name"`
-	Result Outcome `json:"result"`
+	Name string `json:"name"`
+	// Result is "passed", "failed", "unknown", or "not-applicable" if there was nothing to check.
+	Result CheckResult `json:"result"`
+	// Facts names the facts that a passed check rests on.
+	Facts []string `json:"facts,omitempty"`
+	// Optional is true if an unknown result does not keep the verdict from passing, because no later attempt could tell more.
+	Optional bool `json:"optional,omitempty"`
 	// Text describes what was found, or why the check could not be made.
 	Text i18n.Text `json:"text"`
 	// Final is true for a failure that waiting cannot cure. It is not stored.
@@ -33,30 +40,48 @@ type Check struct {
 	Subject string `json:"-"`
 }
 
-// Outcome is the result of a check.
-type Outcome string
+// CheckResult is the result of a check.
+type CheckResult = verdict.Result[verdict.Plain]
 
-// The outcomes of a check.
-const (
-	Passed        Outcome = "passed"
-	Failed        Outcome = "failed"
-	NotKnown      Outcome = "unknown"
-	NotApplicable Outcome = "not-applicable" // there was nothing to check
+// The results of a check that has not passed.
+var (
+	Failed        = verdict.Fail[verdict.Plain]()
+	NotApplicable = verdict.Skip[verdict.Plain]()
+	NotKnown      CheckResult
 )
 
-// Text returns the display name of the outcome.
-func (o Outcome) Text() i18n.Text {
-	switch o {
-	case Passed:
+// UnmarshalJSON reads a stored check. Those without the field "optional" record an optional unknown as not applicable.
+func (c *Check) UnmarshalJSON(b []byte) error {
+	type plain Check
+	err := json.Unmarshal(b, (*plain)(c))
+	if c.Result == NotApplicable && c.Text.Key == "verify.unknown" {
+		c.Result, c.Optional = NotKnown, true
+	}
+	return err
+}
+
+// ResultText returns the display name of the check's result.
+func (c Check) ResultText() i18n.Text {
+	switch c.Result.Outcome() {
+	case verdict.Passed:
 		return i18n.Textf("passed")
-	case Failed:
+	case verdict.Failed:
 		return i18n.New("result.failed", "FAILED")
-	case NotKnown:
-		return i18n.Textf("unknown")
-	case NotApplicable:
+	case verdict.NotApplicable:
 		return i18n.Textf("not applicable")
 	}
-	return i18n.Verbatim(string(o))
+	return i18n.Textf("unknown")
+}
+
+// Judge returns the verdict on some checks.
+func Judge(at time.Time, checks []Check) Verdict {
+	var required []CheckResult
+	for _, c := range checks {
+		if !c.Unchecked() {
+			required = append(required, c.Result)
+		}
+	}
+	return Verdict{At: at, Passed: verdict.Combine(required...).Good(), Checks: checks}
 }
 
 // DataDiffers reports whether a member was found to have the wrong data.
@@ -77,7 +102,7 @@ const UntestedNetwork = "untested-network"
 const UntestedDNS = "untested-dns"
 
 // Blocks reports whether a check keeps its verdict from passing, because it failed or has an unknown result.
-func (c Check) Blocks() bool { return c.Result != Passed && c.Result != NotApplicable }
+func (c Check) Blocks() bool { return !c.Result.Good() && !c.Unchecked() }
 
 // Unchecked reports whether a check applies and could not be made, although it does not block its verdict.
-func (c Check) Unchecked() bool { return c.Result == NotApplicable && c.Text.Key == "verify.unknown" }
+func (c Check) Unchecked() bool { return c.Result == NotKnown && c.Optional }

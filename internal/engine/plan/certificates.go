@@ -48,9 +48,9 @@ func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, mo
 		componentsByHost[t.Host] = append(componentsByHost[t.Host], t.Restart...)
 	}
 	withKubeVIP := slices.DeleteFunc(slices.Clone(hosts), func(h string) bool { return !slices.Contains(componentsByHost[h], certs.ProgramKubeVIP) })
-	warnings := append(unreachedWarnings(cfg, seen), certs.KubeVIPWarnings(withKubeVIP)...)
+	warnings := unreachedWarnings(cfg, seen)
 	if mode == RestartNone {
-		return Compose(TaskCertificates, cfg, caseName, r.steps, append(warnings, certificatesOnlyWarning())...)
+		return Compose(TaskCertificates, cfg, caseName, r.steps, append(slices.Concat(warnings, kubeVIPWarnings(withKubeVIP)), certificatesOnlyWarning())...)
 	}
 	renewed := r.leafSteps()
 	var apiHost string
@@ -61,6 +61,12 @@ func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, mo
 		}
 	}
 	after := r.leafSteps()
+	for _, h := range withKubeVIP {
+		n, _ := cfg.Node(h)
+		for _, a := range kubeVIPRestart(n) {
+			after = []StepID{r.add(h, certs.ProgramKubeVIP+"."+h, a, after...)}
+		}
+	}
 	for _, h := range hosts {
 		r.add(h, h, action.AwaitCertificates{}, after...)
 	}

@@ -129,10 +129,16 @@ func TestRenewalRollback(t *testing.T) {
 	}
 }
 
-func TestRenewalWarnsOfKubeVIP(t *testing.T) {
+func TestRenewalRestartsKubeVIP(t *testing.T) {
 	cfg, tasks := renewalFixture()
 	tasks[0].Restart = append(tasks[0].Restart, certs.ProgramKubeVIP)
+	tasks[1].Restart = append(tasks[1].Restart, certs.ProgramKubeVIP)
 	p, err := plan.RenewCertificates(cfg, tasks, allHosts(), plan.RestartRolling, "case-1")
+	second, _ := p.Step(plan.StepID("restart-unit@kube-vip." + tasks[1].Host))
+	if firstRuns := plan.StepID("await-program@kube-vip." + tasks[0].Host); err != nil || len(p.Warnings) > 0 || !slices.Contains(second.Needs, firstRuns) {
+		t.Errorf("got %+v, %v, %v; want a restart after %s", second, p.Warnings, err, firstRuns)
+	}
+	p, err = plan.RenewCertificates(cfg, tasks[:1], allHosts(), plan.RestartNone, "case-1")
 	if want := "restart it on " + tasks[0].Host + ", one host"; err != nil || !strings.Contains(fmt.Sprint(p.Warnings), want) {
 		t.Errorf("got %v, %v; want %q", p.Warnings, err, want)
 	}

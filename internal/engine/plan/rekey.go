@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 	"github.com/salvor-project/salvor/internal/repair/rotate"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
@@ -40,6 +41,8 @@ type Rekeying struct {
 	ChecksKubelets bool
 	// HostsWithoutData lists control plane hosts that get all their files but have no etcd data yet.
 	HostsWithoutData []string
+	// KubeVIP lists the hosts on which kube-vip uses a kubeconfig that changes.
+	KubeVIP []string
 	// Restarts selects what is restarted after CAs are replaced.
 	Restarts RestartMode
 
@@ -115,6 +118,15 @@ func (r *Rekeying) restartAPIServers(stage int) {
 	}
 }
 
+func (r *Rekeying) restartKubeVIP() {
+	for _, host := range r.KubeVIP {
+		n, _ := r.Config.Node(host)
+		for _, a := range kubeVIPRestart(n) {
+			r.then(host, certs.ProgramKubeVIP+"."+host, a)
+		}
+	}
+}
+
 // finish checks that the API accepts a write, applies the edits, waits for all nodes, and returns
 // the plan.
 func (r *Rekeying) finish(t Task) (Plan, error) {
@@ -153,6 +165,7 @@ func RotateCA(r Rekeying) (Plan, error) {
 	if !r.SecondHalf {
 		r.onNodes(r.nodes(), "", action.RestartKubelet{})
 	}
+	r.restartKubeVIP()
 	r.restart(cluster.RoleControllerManager, cluster.RoleScheduler)
 	if r.SecondHalf {
 		r.onNodes(r.nodes(), "-trusts", action.RestartKubelet{})
@@ -180,7 +193,7 @@ func NewCA(r Rekeying) (Plan, error) {
 	r.onNodes(bareNodes, "", action.StopKubelet{})
 	r.writeFiles(0)
 	if r.Restarts == RestartNone {
-		return Compose(TaskNewCA, r.Config, r.Case, r.steps, append(r.Warnings, certificatesOnlyWarning())...)
+		return Compose(TaskNewCA, r.Config, r.Case, r.steps, append(slices.Concat(r.Warnings, kubeVIPWarnings(r.KubeVIP)), certificatesOnlyWarning())...)
 	}
 	var members []cluster.Member
 	var stops []Step
@@ -202,6 +215,7 @@ func NewCA(r Rekeying) (Plan, error) {
 		return Compose(TaskNewCA, r.Config, r.Case, r.steps, r.Warnings...)
 	}
 	r.restart(cluster.Roles()...)
+	r.restartKubeVIP()
 	r.onNodes(r.nodes(), "", action.RestartKubelet{})
 	r.Through, r.Warnings = servers[0].Host, append(r.Warnings, i18n.New("warning.ca-pods",
 		"Pods that use the API must be restarted afterwards; `salvor cluster verify --canary` restarts those for networking and DNS. Without --source, run `kubeadm init phase bootstrap-token` to update cluster-info."))
@@ -212,6 +226,11 @@ func NewCA(r Rekeying) (Plan, error) {
 // takes effect, before the next.
 func undoRotation(p Plan, effects map[StepID]Effect) []Step {
 	r := Rekeying{Config: p.Config}
+	for _, s := range p.Steps {
+		if s.ID == stepID(action.KindRestartUnit, certs.ProgramKubeVIP+"."+s.Host) {
+			r.KubeVIP = append(r.KubeVIP, s.Host)
+		}
+	}
 	for stage := 1; stage >= 0; stage-- {
 		subject := fmt.Sprint("-", stage+1)
 		var back []Step
@@ -230,6 +249,7 @@ func undoRotation(p Plan, effects map[StepID]Effect) []Step {
 		r.onNodes(r.nodes(), subject, action.RestartKubelet{})
 	}
 	if len(r.steps) > 0 {
+		r.restartKubeVIP()
 		r.restart(cluster.RoleControllerManager, cluster.RoleScheduler)
 	}
 	for _, s := range p.Steps {

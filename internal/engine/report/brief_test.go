@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -193,7 +194,7 @@ func TestPhasesOfOtherActions(t *testing.T) {
 }
 
 func TestVerdictLines(t *testing.T) {
-	good := casefile.Check{Name: "a", Result: casefile.Passed, Text: i18n.Verbatim("as planned")}
+	good := casefile.Check{Name: "a", Result: hasPassed, Text: i18n.Verbatim("as planned")}
 	bad := casefile.Check{Name: "b", Result: casefile.Failed, Text: i18n.Verbatim("broken")}
 	open := casefile.Check{Name: "c", Result: casefile.NotKnown, Text: i18n.Verbatim("no answer")}
 	for _, c := range []struct {
@@ -218,3 +219,6 @@ func TestPlanNamesHazardsOfASelectedSource(t *testing.T) {
 	p.Source.Chosen, p.Source.Hazards = false, []i18n.Text{{Key: "finding.hazard-gitops-acts"}}
 	wantScreen(t, render(t, func(w io.Writer) error { return Plan(w, p, o) }), 30, o.text(rules.Code("hazard-gitops-acts").Title()))
 }
+
+// hasPassed is the result of a check that has passed.
+var hasPassed = verdict.Pass[verdict.Plain](verdict.Read("test", nil))

@@ -171,7 +171,7 @@ func (j *journal) end(err string) { j.add(casefile.Entry{Event: casefile.EventEn
 
 func passedVerdict(at time.Time) *casefile.Verdict {
 	check := func(name, key string, args ...any) casefile.Check {
-		return casefile.Check{Name: name, Result: casefile.Passed, Text: i18n.Stored(key, args...)}
+		return casefile.Check{Name: name, Result: hasPassed, Text: i18n.Stored(key, args...)}
 	}
 	return &casefile.Verdict{At: at, Passed: true, Checks: []casefile.Check{
 		check("one-leader", "verify.one-leader", "cp-2"),

@@ -38,6 +38,7 @@ func (s *screen) fullDiagnosis(d diagnose.Diagnosis, f cluster.Facts) {
 	if len(d.Chain) > 0 {
 		s.gap()
 		s.grid(o.chainTable(d, f))
+		s.facts(linkFacts(d.Chain))
 		s.outages(d, f, maxDiffLines, "")
 	}
 	s.findings(d)
@@ -104,6 +105,7 @@ func (s *screen) candidates(d diagnose.Diagnosis) {
 		if c.Loss.Doubt != nil && !c.Loss.Proven {
 			s.detail(s.o.text(*c.Loss.Doubt))
 		}
+		s.facts(c.Loss.Facts)
 		for _, h := range c.Hazards {
 			s.detail("! " + s.o.text(h))
 		}

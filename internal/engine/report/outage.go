@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
@@ -28,7 +29,7 @@ func (o Options) incidentName(d diagnose.Diagnosis) string {
 // chainTable has a row for each control plane node and each failing worker, and a column for each link.
 func (o Options) chainTable(d diagnose.Diagnosis, f cluster.Facts) (t Table) {
 	t.Head = []string{o.sayf("NODE"), o.sayf("HOST"), o.sayf("RUNTIME"), "KUBELET", "ETCD", "API", o.sayf("ENDPOINT"), o.sayf("CONTROLLERS"), o.sayf("PODS")}
-	signs := map[chain.LinkState]string{chain.Working: MarkGood.sign(), chain.Broken: MarkBad.sign(), chain.Blocked: "-", chain.Unknown: "?"}
+	signs := map[verdict.Outcome]string{verdict.Passed: MarkGood.sign(), verdict.Failed: MarkBad.sign(), verdict.Warned: "-", verdict.Unknown: "?"}
 	for _, n := range d.Chain {
 		if n.Works() && !f.Config.IsControlPlane(n.Host) {
 			continue
@@ -36,13 +37,23 @@ func (o Options) chainTable(d diagnose.Diagnosis, f cluster.Facts) (t Table) {
 		cells := append([]string{n.Host}, make([]string, len(t.Head)-1)...)
 		for _, l := range n.Links {
 			// The links for pods share the last column, which shows the first that does not work.
-			if i := min(1+slices.Index(cluster.Links(), l.Name), len(cells)-1); i > 0 && (cells[i] == "" || cells[i] == signs[chain.Working]) {
-				cells[i] = signs[l.State]
+			if i := min(1+slices.Index(cluster.Links(), l.Name), len(cells)-1); i > 0 && (cells[i] == "" || cells[i] == signs[verdict.Passed]) {
+				cells[i] = signs[l.State.Outcome()]
 			}
 		}
 		t.Rows = append(t.Rows, Row{Cells: cells})
 	}
 	return t
+}
+
+// linkFacts returns the facts that the working links rest on.
+func linkFacts(nodes []chain.Node) (all []string) {
+	for _, n := range nodes {
+		for _, l := range n.Links {
+			all = append(all, l.Facts...)
+		}
+	}
+	return all
 }
 
 // ChangeOutline describes a changed file or setting.

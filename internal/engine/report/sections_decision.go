@@ -132,7 +132,7 @@ func (t builder) verificationSection() Section {
 	}
 	tab := Table{Head: []string{o.sayf("check"), o.sayf("result"), o.say("column.found", "found")}}
 	for _, c := range distinctChecks(*v) {
-		tab.Rows = append(tab.Rows, Row{checkMark(c.Result), []string{o.text(checkName(c.Name)), o.text(c.Result.Text()), o.text(c.Text)}})
+		tab.Rows = append(tab.Rows, Row{MarkOf(c.Result), []string{o.text(checkName(c.Name)), o.text(c.ResultText()), o.text(c.Text)}})
 	}
 	if v.Passed {
 		s.addLongTable(tab)

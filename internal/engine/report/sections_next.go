@@ -4,22 +4,9 @@ import (
 	"cmp"
 
 	"github.com/salvor-project/salvor/internal/engine/action"
-	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
-
-func checkMark(r casefile.Outcome) Mark {
-	switch r {
-	case casefile.Passed:
-		return MarkGood
-	case casefile.Failed:
-		return MarkBad
-	case casefile.NotApplicable:
-		return MarkNone
-	}
-	return MarkOpen
-}
 
 // isCleanup reports whether a plan deletes the old data of another case.
 func isCleanup(p plan.Plan) bool { return p.HasStep(action.KindDiscard) }

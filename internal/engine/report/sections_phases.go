@@ -100,7 +100,7 @@ func (t builder) problems() (lines []string) {
 	o := t.o
 	if v := t.c.Verdict; v != nil {
 		for _, c := range v.Checks {
-			if m := checkMark(c.Result); m == MarkBad || m == MarkOpen {
+			if m := MarkOf(c.Result); m == MarkBad || m == MarkOpen {
 				lines = append(lines, o.labelled(o.text(checkName(c.Name)), o.text(c.Text)))
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
@@ -142,16 +143,16 @@ func (t builder) keyFigures() *Table {
 		tab.Rows = append(tab.Rows, t.lossFigure())
 	}
 	if v := t.c.Verdict; v != nil {
-		checks := slices.DeleteFunc(distinctChecks(*v), func(c casefile.Check) bool { return c.Result == casefile.NotApplicable && !c.Unchecked() })
-		count := map[casefile.Outcome]int{}
+		checks := slices.DeleteFunc(distinctChecks(*v), func(c casefile.Check) bool { return c.Result == casefile.NotApplicable })
+		count := map[verdict.Outcome]int{}
 		for _, c := range checks {
-			count[c.Result]++
+			count[c.Result.Outcome()]++
 		}
 		mark := MarkBad
 		if v.Passed {
 			mark = MarkGood
 		}
-		passed := fmt.Sprintf("%d / %d", count[casefile.Passed], len(checks))
+		passed := fmt.Sprintf("%d / %d", count[verdict.Passed], len(checks))
 		tab.Rows = append(tab.Rows, Row{mark, []string{o.sayf("Checks passed"), passed, timeOfDay(v.At)}})
 	}
 	return tab

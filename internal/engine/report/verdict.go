@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
@@ -27,7 +28,8 @@ func Verdict(w io.Writer, v casefile.Verdict, o Options) error {
 		case c.Name == casefile.NewerKubelets || c.Name == casefile.UntestedDNS || c.Name == casefile.UntestedNetwork:
 			s.item(MarkWarn, o.abridged(c.Text))
 		case o.Verbose || c.Blocks():
-			s.item(checkMark(c.Result), o.labelled(name, o.text(c.Text)))
+			s.item(MarkOf(c.Result), o.labelled(name, o.text(c.Text)))
+			s.facts(c.Facts)
 		case c.Unchecked() && !slices.Contains(unchecked, name):
 			unchecked = append(unchecked, name)
 		}
@@ -44,10 +46,13 @@ func Verdict(w io.Writer, v casefile.Verdict, o Options) error {
 // passedChecks names the checks that passed wherever they were made.
 func (o Options) passedChecks(checks []casefile.Check) (names []string) {
 	for _, same := range groupBy(checks, func(c casefile.Check) string { return o.text(checkName(c.Name)) }) {
-		has := func(results ...casefile.Outcome) bool {
-			return slices.ContainsFunc(same, func(c casefile.Check) bool { return slices.Contains(results, c.Result) })
+		var results []casefile.CheckResult
+		for _, c := range same {
+			if !c.Unchecked() { // that has a line of its own
+				results = append(results, c.Result)
+			}
 		}
-		if has(casefile.Passed) && !has(casefile.Failed, casefile.NotKnown) {
+		if verdict.Combine(results...).Passed() {
 			names = append(names, o.text(checkName(same[0].Name)))
 		}
 	}
@@ -56,7 +61,7 @@ func (o Options) passedChecks(checks []casefile.Check) (names []string) {
 
 // distinctChecks omits the checks that read the same as an earlier one, as those of similar steps do.
 func distinctChecks(v casefile.Verdict) (out []casefile.Check) {
-	wording := func(c casefile.Check) [3]string { return [3]string{c.Name, string(c.Result), c.Text.String()} }
+	wording := func(c casefile.Check) [3]string { return [3]string{c.Name, c.Result.String(), c.Text.String()} }
 	for _, same := range groupBy(v.Checks, wording) {
 		out = append(out, same[0])
 	}

@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	methodAgent   = "agent.inspect"
-	methodStorage = "agent.storage"
+	methodAgent        = "agent.inspect"
+	methodAgentService = "agent.service"
+	methodStorage      = "agent.storage"
 )
 
 // InspectAgent describes the agent that is installed on the host. The result contains secrets.
@@ -24,6 +25,15 @@ func serveAgent(ctx context.Context, q request, _ func(transport.Progress)) (any
 		return nil, err
 	}
 	return agentsetup.Inspect(ctx, h)
+}
+
+// AgentService returns whether the agent on the host runs, and its version.
+func (h *Host) AgentService(ctx context.Context, cfg cluster.Config) (agentsetup.Service, error) {
+	return ask[agentsetup.Service](ctx, h, methodAgentService, h.request(cfg))
+}
+
+func serveAgentService(ctx context.Context, _ request, _ func(transport.Progress)) (any, error) {
+	return agentsetup.ReadService(ctx)
 }
 
 type storageParams struct {

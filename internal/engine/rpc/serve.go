@@ -72,6 +72,7 @@ func Methods(version string) transport.Methods {
 		methodReachable:       method(serveReachable),
 		methodAudit:           method(serveAudit),
 		methodAgent:           method(serveAgent),
+		methodAgentService:    method(serveAgentService),
 		methodStorage:         method(serveStorage),
 		methodDrill:           method(serveDrill),
 		methodKeys:            method(serveKeys),

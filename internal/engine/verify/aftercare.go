@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -49,12 +50,12 @@ func (v verifier) dataPlane(context.Context) casefile.Check {
 		if len(untried) == 0 {
 			untried = append(untried, i18n.Verbatim("–"))
 		}
-		return passed(name, "verify.canary-walked", "%s works from %s. Restarted: %s. Not tested: %s.",
+		return passed(name, v.ofSteps(action.KindWalkCanary), "verify.canary-walked", "%s works from %s. Restarted: %s. Not tested: %s.",
 			route, shortList(nodes), cmp.Or(shortList(restarted), "–"), shortTexts(untried))
 	case v.Plan.Task == plan.TaskCanary:
 		return unknown(name, shortTexts(untried))
 	}
-	return notApplicable(name, shortTexts(untried))
+	return unchecked(name, shortTexts(untried))
 }
 
 // stepError returns the last error of a step, or a dash if it has none.
@@ -75,7 +76,7 @@ func (v verifier) hooks(context.Context) casefile.Check {
 			return unknown(name, v.stepError(s.ID))
 		}
 	}
-	return passed(name, "verify.hooks", "The hook exited with status 0.")
+	return passed(name, v.ofSteps(action.KindRunHook), "verify.hooks", "The hook exited with status 0.")
 }
 
 // applications runs the application checks, but only if all earlier checks passed, because they can
@@ -98,7 +99,8 @@ func ApplicationChecks(all []appcheck.Result) (out []casefile.Check) {
 	for _, r := range all {
 		c := casefile.Check{Name: string(plan.CheckApplications), Result: casefile.Failed, Text: r.Text(), Subject: r.Name}
 		if r.Well {
-			c.Result = casefile.Passed
+			evidence := verdict.Read("application "+r.Name, nil)
+			c.Result, c.Facts = verdict.Pass[verdict.Plain](evidence), evidence.Names()
 		}
 		out = append(out, c)
 	}
@@ -110,7 +112,7 @@ func ApplicationChecks(all []appcheck.Result) (out []casefile.Check) {
 func (v verifier) velero(ctx context.Context, _ []casefile.Check) (out []casefile.Check) {
 	all, err := v.Fleet.Velero(ctx)
 	if err != nil && len(v.Plan.Expect.APIServers) > 0 {
-		return []casefile.Check{notApplicable(string(plan.CheckVelero), i18n.Textf("cannot list Velero's backups: %v", err))}
+		return []casefile.Check{unchecked(string(plan.CheckVelero), i18n.Textf("cannot list Velero's backups: %v", err))}
 	}
 	for _, b := range all {
 		out = append(out, casefile.Check{Name: string(plan.CheckVelero), Result: casefile.NotApplicable, Text: b.Text(time.Now())})
@@ -126,5 +128,5 @@ func (v verifier) finished(context.Context) casefile.Check {
 			return unknown(name, v.stepError(s.ID))
 		}
 	}
-	return passed(name, "verify.finished", "All steps completed.")
+	return passed(name, verdict.Read("journal", nil), "verify.finished", "All steps completed.")
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -30,7 +31,7 @@ func verifierAfterRun(a action.Action, outcomes ...string) verifier {
 	return v
 }
 
-func wantCheck(t *testing.T, got casefile.Check, want casefile.Outcome, says string) {
+func wantCheck(t *testing.T, got casefile.Check, want casefile.CheckResult, says string) {
 	t.Helper()
 	if got.Result != want || !strings.Contains(got.Text.String(), says) {
 		t.Errorf("%s is %s: %s\nwant %s with %q", got.Name, got.Result, got.Text, want, says)
@@ -42,13 +43,13 @@ func TestDataPlaneCheck(t *testing.T) {
 	for _, c := range []struct {
 		task     plan.Task
 		outcomes []string
-		want     casefile.Outcome
+		want     casefile.CheckResult
 		says     string
 	}{
-		{"", []string{whole, `{"ingressNamespace":"edge"}`}, casefile.Passed, "Not tested: the ingress, which rejects plain HTTP requests from b."},
-		{"", []string{whole, whole}, casefile.Passed, "Service → DNS → Ingress works from a, b."},
-		{"", []string{`{"dns":"10.96.0.10"}`}, casefile.Passed, "Service → DNS works from a."},
-		{"", []string{`{"restarted":["kube-proxy"]}`, untried}, casefile.Passed, "Service works from a. Restarted: kube-proxy. Not tested: b: it has no image."},
+		{"", []string{whole, `{"ingressNamespace":"edge"}`}, hasPassed, "Not tested: the ingress, which rejects plain HTTP requests from b."},
+		{"", []string{whole, whole}, hasPassed, "Service → DNS → Ingress works from a, b."},
+		{"", []string{`{"dns":"10.96.0.10"}`}, hasPassed, "Service → DNS works from a."},
+		{"", []string{`{"restarted":["kube-proxy"]}`, untried}, hasPassed, "Service works from a. Restarted: kube-proxy. Not tested: b: it has no image."},
 		{"", []string{whole, "stuck at proxy"}, casefile.Failed, "on b: stuck at proxy"},
 		{"", []string{untried}, casefile.NotApplicable, "a: it has no image"},
 		{plan.TaskCanary, []string{untried}, casefile.NotKnown, "a: it has no image"}, // the canary was the whole task
@@ -60,7 +61,7 @@ func TestDataPlaneCheck(t *testing.T) {
 }
 
 func TestHooksCheckReportsError(t *testing.T) {
-	wantCheck(t, verifierAfterRun(action.RunHook{}, "{}", "{}").hooks(t.Context()), casefile.Passed, "")
+	wantCheck(t, verifierAfterRun(action.RunHook{}, "{}", "{}").hooks(t.Context()), hasPassed, "")
 	wantCheck(t, verifierAfterRun(action.RunHook{}, "{}", "exit status 3").hooks(t.Context()), casefile.NotKnown, "exit status 3")
 }
 
@@ -70,11 +71,14 @@ func TestFinishedRequiresEveryStep(t *testing.T) {
 	v.Plan.Steps = v.Plan.Steps[1:]
 	wantCheck(t, v.finished(t.Context()), casefile.NotKnown, "no route")
 	v.Plan.Steps = v.Plan.Steps[:1]
-	wantCheck(t, v.finished(t.Context()), casefile.Passed, "")
+	wantCheck(t, v.finished(t.Context()), hasPassed, "")
 }
 
 func TestEachApplicationHasItsCheck(t *testing.T) {
 	got := ApplicationChecks([]appcheck.Result{{Name: "shop", Well: true}, {Name: "ledger", Said: []string{"db-0: refused"}}})
-	wantCheck(t, got[0], casefile.Passed, "shop")
+	wantCheck(t, got[0], hasPassed, "shop")
 	wantCheck(t, got[1], casefile.Failed, "db-0: refused")
 }
+
+// hasPassed is the result of a check that has passed.
+var hasPassed = verdict.Pass[verdict.Plain](verdict.Read("test", nil))

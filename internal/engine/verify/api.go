@@ -104,7 +104,7 @@ func apiReady(all []apiResult) casefile.Check {
 		}
 		good = append(good, server.node.Host)
 	}
-	return passed("api-ready", "verify.api-ready", "Every API server is ready: %s.", strings.Join(good, ", "))
+	return passed("api-ready", ofServers("ready", all...), "verify.api-ready", "Every API server is ready: %s.", strings.Join(good, ", "))
 }
 
 // apiIdentity checks that all API servers report the same kube-system UID, and that it matches the
@@ -129,9 +129,9 @@ func apiIdentity(all []apiResult) casefile.Check {
 			"The API servers do not all serve the expected cluster (distinct kube-system UIDs: %[1]s{; expected UID: %[2]s}).",
 			fmt.Sprint(len(uids)), source)
 	case source == "":
-		return passed("api-identity", "verify.api-identity-same", "All API servers report the same kube-system UID: %s.", uid)
+		return passed("api-identity", ofServers("uid", all...), "verify.api-identity-same", "All API servers report the same kube-system UID: %s.", uid)
 	}
-	return passed("api-identity", "verify.api-identity", "kube-system is the same as before: UID %s.", uid)
+	return passed("api-identity", ofServers("uid", all...), "verify.api-identity", "kube-system is the same as before: UID %s.", uid)
 }
 
 // apiObjects checks that the API has the objects of the source: the same number of each kind, apart
@@ -152,15 +152,15 @@ func apiObjects(all []apiResult) casefile.Check {
 				"The API has objects that predate the recovery but are not in the source: %s. It is serving different data.",
 				strings.Join(server.Unexpected, "; "))
 		case len(server.More)+len(server.Gone) > 0:
-			return passed("api-objects", "verify.api-objects-since",
+			return passed("api-objects", ofServers("objects", server), "verify.api-objects-since",
 				"Object counts match the source for every stable kind (%d {object|objects}), with these exceptions. Created since the recovery began: %s. Deleted while the cluster was serving, or expired: %s.",
 				server.Objects.Value, orNone(server.More), orNone(server.Gone))
 		}
-		return passed("api-objects", "verify.api-objects",
+		return passed("api-objects", ofServers("objects", server), "verify.api-objects",
 			"Object counts match the source for every stable kind: %d (namespaces, configmaps, secrets, workloads, RBAC and similar). Pods, leases, events and endpoints change constantly and are not counted.",
 			server.Objects.Value)
 	}
-	return notApplicable("api-objects", why)
+	return unchecked("api-objects", why)
 }
 
 func orNone(list []string) string { return cmp.Or(strings.Join(list, "; "), "–") }
@@ -172,7 +172,7 @@ func apiToken(all []apiResult) casefile.Check {
 	var refused i18n.Text
 	for _, server := range all {
 		if server.Token.OK {
-			return passed("api-token", "verify.api-token", "An old token is still accepted, as %s.", server.Token.Value)
+			return passed("api-token", ofServers("token", server), "verify.api-token", "An old token is still accepted, as %s.", server.Token.Value)
 		}
 		why = server.Token.Explain()
 		if server.Token.Reason == cluster.ReasonLogin {
@@ -183,7 +183,7 @@ func apiToken(all []apiResult) casefile.Check {
 		return failed("api-token", "verify.api-token-refused",
 			"An old ServiceAccount token is rejected: %s. The ServiceAccount keys have changed.", refused)
 	}
-	return notApplicable("api-token", why)
+	return unchecked("api-token", why)
 }
 
 // apiWatch checks that every API server rejects a watch from before a rebuild, so that its client
@@ -202,6 +202,6 @@ func (v verifier) apiWatch(all []apiResult) casefile.Check {
 				"The API server %[2]s keeps an old watch (revision %[1]d) open, so its clients miss events. Restart it.", from, server.node.API)
 		}
 	}
-	return passed("api-watch", "verify.api-watch",
+	return passed("api-watch", ofServers("tooOld", all...), "verify.api-watch",
 		"Every API server rejects an old watch (revision %d) as too old, so clients relist.", from)
 }

@@ -26,13 +26,13 @@ func TestAPIChecksDetectFaults(t *testing.T) {
 	rebuilt := verifier{Subject: Subject{Plan: plan.Plan{Expect: plan.Expect{WatchRefusedFrom: 80}}}}
 	checks := map[string]func([]apiResult) casefile.Check{"api-ready": apiReady, "api-identity": apiIdentity, "api-objects": apiObjects, "api-token": apiToken, "api-watch": rebuilt.apiWatch}
 	for name, check := range checks {
-		if got := check(healthyAPIResults()); got.Name != name || got.Result != casefile.Passed {
+		if got := check(healthyAPIResults()); got.Name != name || !got.Result.Passed() {
 			t.Errorf("%s on healthy servers: got %+v, want passed", name, got)
 		}
 	}
 	for _, c := range []struct {
 		name, check string
-		want        casefile.Outcome
+		want        casefile.CheckResult
 		says        string
 		inject      func(a, b *apiResult)
 	}{
@@ -42,13 +42,13 @@ func TestAPIChecksDetectFaults(t *testing.T) {
 		{"two clusters", "api-identity", casefile.Failed, "2", func(_, b *apiResult) { b.UID = cluster.Is("u-2") }},
 		{"another cluster than the source", "api-identity", casefile.Failed, "u-1", func(a, b *apiResult) { a.UID, b.UID = cluster.Is("u-2"), cluster.Is("u-2") }},
 		{"unreadable identity", "api-identity", casefile.NotKnown, "forbidden", func(_, b *apiResult) { b.UID = cluster.Unknown[string]("forbidden") }},
-		{"no source", "api-identity", casefile.Passed, "u-1", func(a, b *apiResult) {
+		{"no source", "api-identity", hasPassed, "u-1", func(a, b *apiResult) {
 			a.SourceUID, b.SourceUID = cluster.Unknown[string](""), cluster.Unknown[string]("")
 		}},
 		{"objects are missing", "api-objects", casefile.Failed, "secrets: 2", func(a, _ *apiResult) { a.Missing = []string{"secrets: 2"} }},
 		{"objects from other data", "api-objects", casefile.Failed, "nodes: 1", func(a, _ *apiResult) { a.Unexpected = []string{"nodes: 1"} }},
-		{"objects were made since", "api-objects", casefile.Passed, "leases: 3", func(a, _ *apiResult) { a.More = []string{"leases: 3"} }},
-		{"objects were removed since", "api-objects", casefile.Passed, "pods: 4", func(a, _ *apiResult) { a.Gone = []string{"pods: 4"} }},
+		{"objects were made since", "api-objects", hasPassed, "leases: 3", func(a, _ *apiResult) { a.More = []string{"leases: 3"} }},
+		{"objects were removed since", "api-objects", hasPassed, "pods: 4", func(a, _ *apiResult) { a.Gone = []string{"pods: 4"} }},
 		{"only the other could count", "api-objects", casefile.Failed, "secrets: 2", func(a, b *apiResult) {
 			a.Objects = cluster.Unknown[int64]("no source")
 			b.Missing = []string{"secrets: 2"}
@@ -62,7 +62,7 @@ func TestAPIChecksDetectFaults(t *testing.T) {
 		{"there is no old token", "api-token", casefile.NotApplicable, "no pod", func(a, b *apiResult) {
 			a.Token, b.Token = cluster.Unknown[string]("no pod"), cluster.Unknown[string]("no pod")
 		}},
-		{"one host has no valid token", "api-token", casefile.Passed, "system:serviceaccount", func(a, _ *apiResult) {
+		{"one host has no valid token", "api-token", hasPassed, "system:serviceaccount", func(a, _ *apiResult) {
 			a.Token = cluster.Unknown[string]("status 401: Unauthorized").WithReason(cluster.ReasonLogin)
 		}},
 		{"an old watch stays open", "api-watch", casefile.Failed, "https://b", func(_, b *apiResult) { b.TooOld = cluster.Is(false) }},

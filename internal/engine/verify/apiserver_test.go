@@ -30,17 +30,17 @@ func TestIntegrationThroughARealAPIServer(t *testing.T) {
 	}
 
 	got := v.api(t.Context()) // the plan excludes host a
-	wantCheck(t, named(got, "api-ready"), casefile.Passed, "b")
-	wantCheck(t, named(got, "pods"), casefile.Passed, "0")
+	wantCheck(t, named(got, "api-ready"), hasPassed, "b")
+	wantCheck(t, named(got, "pods"), hasPassed, "0")
 	wantCheck(t, named(got, "endpoints"), casefile.Failed, s.URL) // nothing reconciles the endpoints in this test
-	if c := named(got, "load-balancer"); c.Result != "" {
+	if c := named(got, "load-balancer"); c.Name != "" {
 		t.Errorf("there is no load balancer: %+v", c)
 	}
 
 	v.Plan.Expect.APIServers, v.Plan.Config.Kubernetes.LoadBalancer = []string{dead, s.URL}, s.URL
 	got = v.api(t.Context())
 	wantCheck(t, named(got, "api-ready"), casefile.Failed, dead)
-	wantCheck(t, named(got, "load-balancer"), casefile.Passed, s.URL)
+	wantCheck(t, named(got, "load-balancer"), hasPassed, s.URL)
 
 	wantCheck(t, v.applications(t.Context(), got)[0], casefile.NotApplicable, "salvor workloads apps")
 	wantCheck(t, v.applications(t.Context(), nil)[0], casefile.Failed, "matches app=shop")

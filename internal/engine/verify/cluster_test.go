@@ -172,7 +172,7 @@ func TestIntegrationEtcdChecksDetectFaults(t *testing.T) {
 	}
 	for _, c := range []struct {
 		name, check string
-		want        casefile.Outcome
+		want        casefile.CheckResult
 		says        string
 		inject      func(*world)
 	}{
@@ -269,15 +269,15 @@ func (w *world) checkCompacted() {
 	defer func() { w.Subject = old }()
 	w.setResult("build-member@m1", map[string]any{"clusterID": cluster.ID(7), "revision": 3})
 	w.wantFailure("content", casefile.NotKnown, "compacted")
-	w.LastAttempt.Checks = []casefile.Check{{Name: "members", Result: casefile.Passed}, {Name: "content", Result: casefile.Passed}}
+	w.LastAttempt.Checks = []casefile.Check{{Name: "members", Result: hasPassed}, {Name: "content", Result: hasPassed}}
 	if v := Verify(w.Context(), w.Subject, time.Now()); !v.Passed {
 		w.Errorf("a retry read the content again: %+v", v.Checks)
 	}
 	w.LastAttempt.Checks[0].Result = casefile.Failed // not every member was read
 	earlier := casefile.Check{Name: "content", Result: casefile.Failed}
-	w.EarlierVerdict = casefile.Verdict{Checks: []casefile.Check{{Name: "alarms", Result: casefile.Passed}, earlier}}
+	w.EarlierVerdict = casefile.Verdict{Checks: []casefile.Check{{Name: "alarms", Result: hasPassed}, earlier}}
 	w.wantFailure("content", casefile.Failed, "")
-	w.EarlierVerdict.Checks[1].Result = casefile.Passed
+	w.EarlierVerdict.Checks[1].Result = hasPassed
 	if v := Verify(w.Context(), w.Subject, time.Now()); !v.Passed {
 		w.Errorf("verdict failed although the content check passed earlier: %+v", v.Checks)
 	}
@@ -299,7 +299,7 @@ func (w *world) checkDamagedSource() {
 }
 
 // wantFailure checks that the verdict fails, and that the named check has the given result and text.
-func (w *world) wantFailure(check string, want casefile.Outcome, says string) {
+func (w *world) wantFailure(check string, want casefile.CheckResult, says string) {
 	w.Helper()
 	v := Verify(w.Context(), w.Subject, time.Now())
 	found := false

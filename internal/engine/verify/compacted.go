@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -17,7 +18,7 @@ import (
 // Without one, the keys that were not written since are compared with the image.
 func (v verifier) contentAfterCompaction(ctx context.Context, built int64) casefile.Check {
 	for _, c := range slices.Concat(failedIn(v.LastAttempt), v.EarlierVerdict.Checks) {
-		conclusive := c.Result == casefile.Passed || c.Result == casefile.Failed
+		conclusive := c.Result.Passed() || c.Result == casefile.Failed
 		if c.Name == "content" && conclusive {
 			return c
 		}
@@ -26,7 +27,9 @@ func (v verifier) contentAfterCompaction(ctx context.Context, built int64) casef
 		return cluster.From(v.compareWithImage(ctx, m, built))
 	})
 	least := answers[0].Value
+	var evidence verdict.Evidence
 	for i, a := range answers {
+		evidence = append(evidence, verdict.Observed(v.live[i].Name+": comparison with the image", a)...)
 		switch name := v.live[i].Name; {
 		case !a.OK:
 			return unknown("content", i18n.Textf("revision %d was compacted, and %s could not be compared with its image: %s", built, name, a.Explain()))
@@ -39,7 +42,7 @@ func (v verifier) contentAfterCompaction(ctx context.Context, built int64) casef
 			least = a.Value
 		}
 	}
-	return passed("content", "verify.content-unchanged",
+	return passed("content", evidence, "verify.content-unchanged",
 		"Unchanged data matches the source: %d {key|keys}. etcd has compacted its history, so the rest could not be compared (%d written since, %d no longer present).",
 		least.Equal, least.Rewritten, least.Absent)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 )
@@ -16,11 +17,17 @@ const controllersCheck = "controllers"
 // that, because they are ready while they still wait for the lease.
 func (v verifier) controllers() casefile.Check {
 	var untested []string
-	wereRead := slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool { return h.Node.Objects.Value.Leases.OK })
+	var evidence verdict.Evidence
+	for _, h := range v.Facts.Hosts {
+		if leases := verdict.Lookup(h.Name, &h, "node.objects.leases"); leases.Missing().IsZero() {
+			evidence = append(evidence, leases...)
+		}
+	}
+	wereRead := len(evidence) > 0
 	for _, role := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {
 		hasLease, leads := v.leadership(role)
 		// A restore of old data deletes the leases, so a missing one matters unless the role may not use it.
-		mayNotUseIt := v.Plan.Config.Embedded() || v.hasFlag(role, "--config", "--leader-elect-resource-")
+		mayNotUseIt := v.Plan.Config.Embedded() || v.hasArgument(role, chain.MayRenameLease)
 		switch {
 		case leads:
 		case !v.manages(role), v.hasFlag(role, chain.NoElection), wereRead && !hasLease && mayNotUseIt:
@@ -34,9 +41,9 @@ func (v verifier) controllers() casefile.Check {
 		}
 	}
 	if len(untested) > 0 {
-		return notApplicable(controllersCheck, i18n.Textf("no host has seen a leader of %s", shortList(untested)))
+		return unchecked(controllersCheck, i18n.Textf("no host has seen a leader of %s", shortList(untested)))
 	}
-	return passed(controllersCheck, "verify.controllers", "The controller manager and the scheduler renew their leases.")
+	return passed(controllersCheck, evidence, "verify.controllers", "The controller manager and the scheduler renew their leases.")
 }
 
 // leadership reports whether a host has seen a role's lease, and whether that was renewed a moment ago.
@@ -57,16 +64,15 @@ func (v verifier) leadership(role cluster.Role) (hasLease, leads bool) {
 	return hasLease, leads
 }
 
-// hasFlag reports whether a role runs anywhere with an argument that has one of the prefixes.
-func (v verifier) hasFlag(role cluster.Role, prefixes ...string) bool {
-	for _, h := range v.Facts.Hosts {
-		for _, arg := range h.Node.Kubernetes.Value.Running.Value[string(role)].Command {
-			if slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(arg, p) }) {
-				return true
-			}
-		}
-	}
-	return false
+// hasFlag reports whether a role runs anywhere with an argument that has the prefix.
+func (v verifier) hasFlag(role cluster.Role, prefix string) bool {
+	return v.hasArgument(role, func(arg string) bool { return strings.HasPrefix(arg, prefix) })
+}
+
+func (v verifier) hasArgument(role cluster.Role, matches func(string) bool) bool {
+	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool {
+		return slices.ContainsFunc(h.Node.Kubernetes.Value.Running.Value[string(role)].Command, matches)
+	})
 }
 
 // manages reports whether a role runs on a node in salvor.yaml.

@@ -42,12 +42,12 @@ func TestControllersMustLead(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		world *stories.World
-		want  casefile.Outcome
+		want  casefile.CheckResult
 		final bool
 	}{
-		"both lead":               {withScheduler("x", renewDeadline), casefile.Passed, false},
+		"both lead":               {withScheduler("x", renewDeadline), hasPassed, false},
 		"an old lease":            {expired(), casefile.Failed, false},
-		"slow renewals":           {expired("--leader-elect-retry-period=26s"), casefile.Passed, false},
+		"slow renewals":           {expired("--leader-elect-retry-period=26s"), hasPassed, false},
 		"a lease from the future": {withScheduler("x", -time.Hour), casefile.Failed, false},
 		"a released lease":        {withScheduler("", 0), casefile.Failed, false},
 		"no lease":                {expired().EachObjects(noLease), casefile.Failed, false},

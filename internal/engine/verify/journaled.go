@@ -17,9 +17,9 @@ func (v verifier) seedContent() casefile.Check {
 	case err != nil:
 		return unknown("content", err)
 	case h.Revision == 0:
-		return notApplicable("content", i18n.Textf("etcd had compacted the data before it could be compared with the source"))
+		return unchecked("content", i18n.Textf("etcd had compacted the data before it could be compared with the source"))
 	}
-	return passed("content", "verify.content-hash",
+	return passed("content", v.ofStep(v.Plan.Expect.ContentFrom), "verify.content-hash",
 		"All keys matched the source when etcd started: %d {key|keys} at revision %d, hash %d.", h.Keys, h.Revision, h.Hash)
 }
 
@@ -32,7 +32,7 @@ func (v verifier) lateWorkers() (reached []string, missed []casefile.Check) {
 			continue
 		}
 		if left := slices.DeleteFunc(slices.Clone(a.Workers), func(n string) bool { return slices.Contains(result.Reached, n) }); len(left) > 0 {
-			missed = []casefile.Check{notApplicable("nodes", i18n.Textf("these workers were not reached, so their kubelets were not restarted: %s", strings.Join(left, ", ")))}
+			missed = []casefile.Check{unchecked("nodes", i18n.Textf("these workers were not reached, so their kubelets were not restarted: %s", strings.Join(left, ", ")))}
 		}
 		return result.Reached, missed
 	}

@@ -9,10 +9,10 @@ import (
 
 func TestContentIsReportedFromTheJournal(t *testing.T) {
 	for outcome, x := range map[string]struct {
-		want casefile.Outcome
+		want casefile.CheckResult
 		says string
 	}{
-		`{"keys": 2, "revision": 7}`: {casefile.Passed, "2 keys at revision 7"},
+		`{"keys": 2, "revision": 7}`: {hasPassed, "2 keys at revision 7"},
 		`{}`:                         {casefile.NotApplicable, "compacted"},
 		"it timed out":               {casefile.NotKnown, ""},
 	} {

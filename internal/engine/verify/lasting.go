@@ -3,6 +3,7 @@ package verify
 import (
 	"context"
 
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -33,5 +34,5 @@ func (v verifier) checkLastingEffect(ctx context.Context, s plan.Step) casefile.
 	case state != action.Yes:
 		return failed(name, "verify.lasts-not", "%s: does not match the plan, or was changed afterwards.", s.Host)
 	}
-	return passed(name, "verify.lasts", "%s: as planned.", s.Host)
+	return passed(name, verdict.Read(s.Host+": effect of "+string(s.ID), err), "verify.lasts", "%s: as planned.", s.Host)
 }

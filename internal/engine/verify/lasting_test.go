@@ -26,9 +26,9 @@ func TestLastingEffectsAreRechecked(t *testing.T) {
 	for _, k := range []struct {
 		host  string
 		files []certs.Renewal
-		want  casefile.Outcome
+		want  casefile.CheckResult
 	}{
-		{"h", nil, casefile.Passed},
+		{"h", nil, hasPassed},
 		{"h", []certs.Renewal{{Path: old, Digest: hex.EncodeToString(sum[:])}}, casefile.Failed},
 		{"h", []certs.Renewal{{Path: filepath.Join(dir, "gone.crt")}}, casefile.NotKnown},
 		{"nowhere", nil, casefile.NotKnown},

@@ -28,7 +28,7 @@ func (v verifier) links(context.Context) casefile.Check {
 	if stale := v.leaseFromBefore(); stale != "" {
 		return casefile.Check{Name: name, Result: casefile.Failed, Text: i18n.Textf("%s does not renew its lease", stale)}
 	}
-	return passed(name, "verify.links",
+	return passed(name, ofLinks(nodes), "verify.links",
 		"All components work on %s, clients can read and write, and the controllers renew their leases.", hostsOf(nodes))
 }
 
@@ -61,7 +61,7 @@ func (v verifier) untestedDNS() (casefile.Check, bool) {
 	isFiltered := func(n chain.Node) bool {
 		return slices.ContainsFunc(n.Links, func(l chain.Link) bool { return l.Filtered })
 	}
-	return notApplicable(casefile.UntestedDNS, i18n.Textf("whether DNS works, because a network policy may keep the nodes from it. `salvor cluster verify --canary` tests it from a pod")),
+	return unchecked(casefile.UntestedDNS, i18n.Textf("whether DNS works, because a network policy may keep the nodes from it. `salvor cluster verify --canary` tests it from a pod")),
 		slices.ContainsFunc(nodes, isFiltered) && !chain.AnyWorks(nodes, cluster.LinkDNS) && len(v.canaryResolvedOn()) == 0
 }
 
@@ -71,7 +71,7 @@ func (v verifier) untestedNetwork() []casefile.Check {
 	if len(nodes) == 0 {
 		return nil
 	}
-	return []casefile.Check{notApplicable(casefile.UntestedNetwork,
+	return []casefile.Check{unchecked(casefile.UntestedNetwork,
 		i18n.Textf("whether pods can start on %s, because none has used the new network. `salvor cluster verify --canary` tests it", hostsOf(nodes)))}
 }
 
@@ -106,9 +106,9 @@ func (v verifier) podLinks() casefile.Check {
 		return c
 	}
 	if len(nodes) == 0 {
-		return notApplicable(podLinksCheck, i18n.Textf("no host could observe the pod network, Services and DNS"))
+		return unchecked(podLinksCheck, i18n.Textf("no host could observe the pod network, Services and DNS"))
 	}
-	return passed(podLinksCheck, "verify.pod-links", "On %s, no sandbox fails, and Services and DNS respond wherever pods use them.", hostsOf(nodes))
+	return passed(podLinksCheck, ofLinks(nodes), "verify.pod-links", "On %s, no sandbox fails, and Services and DNS respond wherever pods use them.", hostsOf(nodes))
 }
 
 func hostsOf(nodes []chain.Node) string {
@@ -127,7 +127,7 @@ func (v verifier) firstFailure(name string, nodes []chain.Node) (c casefile.Chec
 		}
 	}
 	for _, n := range nodes {
-		if i := slices.IndexFunc(n.Links, func(l chain.Link) bool { return l.State != chain.Working }); i >= 0 && !found {
+		if i := slices.IndexFunc(n.Links, func(l chain.Link) bool { return !l.State.Passed() }); i >= 0 && !found {
 			why := i18n.Textf("%s was not seen to work", n.Links[i].Name)
 			if n.Links[i].Filtered {
 				why = n.Links[i].Why

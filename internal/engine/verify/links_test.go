@@ -24,17 +24,17 @@ func TestLinksOfEveryNodeAreVerified(t *testing.T) {
 	for name, c := range map[string]struct {
 		world *stories.World
 		// links is the result after a repair, and pods that of the pod links after a recovery.
-		links, pods casefile.Outcome
+		links, pods casefile.CheckResult
 		says        string
 		final       bool
 	}{
-		"all work":                     {working(), casefile.Passed, casefile.Passed, "hm1, hm2, hm3", false},
-		"an untouched node":            {working().BadManifest("m3"), casefile.Failed, casefile.Passed, "hm3: kube-apiserver exits", true},
+		"all work":                     {working(), hasPassed, hasPassed, "hm1, hm2, hm3", false},
+		"an untouched node":            {working().BadManifest("m3"), casefile.Failed, hasPassed, "hm3: kube-apiserver exits", true},
 		"DNS":                          {working().DNSCrashes(), casefile.Failed, casefile.Failed, "Unknown directive", false},
-		"a deleted binding":            {unbound, casefile.Failed, casefile.Passed, "system:coredns", true},
-		"DNS behind a policy":          {filtered(), casefile.Passed, casefile.NotApplicable, "hm1, hm2, hm3", false},
+		"a deleted binding":            {unbound, casefile.Failed, hasPassed, "system:coredns", true},
+		"DNS behind a policy":          {filtered(), hasPassed, casefile.NotApplicable, "hm1, hm2, hm3", false},
 		"pods that do not get past it": {lost, casefile.NotKnown, casefile.NotKnown, "hm2: DNS does not work", false},
-		"a pod that gets past it":      {partly, casefile.Passed, casefile.Passed, "hm1, hm2, hm3", false},
+		"a pod that gets past it":      {partly, hasPassed, hasPassed, "hm1, hm2, hm3", false},
 		"no kubelet":                   {stories.HealthyControlPlane(), casefile.NotKnown, casefile.NotApplicable, "no API server", false},
 		"pods that are unread":         {unread, casefile.NotKnown, casefile.NotKnown, "pod-network was not seen to work", false},
 	} {
@@ -54,7 +54,7 @@ func TestUntriedNetworkIsAWarning(t *testing.T) {
 		w.Node(name).Objects.Value.Workloads.Value.UntriedNetwork = "multus"
 	}
 	got := verifier{Subject: Subject{Facts: w.Facts, Plan: plan.Plan{Config: w.Facts.Config}}}.allLinks(t.Context(), nil)
-	if len(got) != 2 || got[0].Result != casefile.Passed || got[1].Name != casefile.UntestedNetwork || !strings.Contains(got[1].Text.String(), "hm1, hm3") {
+	if len(got) != 2 || !got[0].Result.Passed() || got[1].Name != casefile.UntestedNetwork || !strings.Contains(got[1].Text.String(), "hm1, hm3") {
 		t.Errorf("got %+v, want a pass and a warning about two nodes", got)
 	}
 	afterRecovery := verifier{Subject: Subject{Facts: w.Facts}}.podChecks()

@@ -40,11 +40,11 @@ func podsCheck(all []apiResult) casefile.Check {
 		return failed("pods", "verify.pods-missing",
 			"Pods that were ready before are not ready: %s. Run `kubectl describe pod` to see why.", shortList(p.Missing))
 	case len(p.Before) > 0:
-		return passed("pods", "verify.pods-before",
+		return passed("pods", ofServers("pods", all[0]), "verify.pods-before",
 			"All pods that were ready before are ready again: %d. These were already not ready before the recovery: %s.",
 			p.Ready, shortList(p.Before))
 	}
-	return passed("pods", "verify.pods", "All pods that were ready before are ready again: %d.", p.Ready)
+	return passed("pods", ofServers("pods", all[0]), "verify.pods", "All pods that were ready before are ready again: %d.", p.Ready)
 }
 
 // shortList joins items, truncating a long list.

@@ -16,11 +16,11 @@ func TestPodsCheck(t *testing.T) {
 	many := []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"}
 	for name, c := range map[string]struct {
 		pods apiprobe.Pods
-		want casefile.Outcome
+		want casefile.CheckResult
 		says string
 	}{
-		"all are ready":           {apiprobe.Pods{Ready: 5}, casefile.Passed, "again: 5."},
-		"broken before":           {apiprobe.Pods{Ready: 5, Before: []string{"web/x"}}, casefile.Passed, "web/x"},
+		"all are ready":           {apiprobe.Pods{Ready: 5}, hasPassed, "again: 5."},
+		"broken before":           {apiprobe.Pods{Ready: 5, Before: []string{"web/x"}}, hasPassed, "web/x"},
 		"held up":                 {apiprobe.Pods{HeldUp: []string{"web/x on n1"}}, casefile.Failed, "systemctl restart kubelet"},
 		"do not come back":        {apiprobe.Pods{Ready: 5, Missing: []string{"web/x on n1 (E)"}}, casefile.Failed, "web/x on n1 (E)"},
 		"more than one can read":  {apiprobe.Pods{Missing: many}, casefile.Failed, "h, … (+2)"},
@@ -47,10 +47,10 @@ func TestPodsCheck(t *testing.T) {
 
 func TestStaticPodCountsOnceItPassesItsProbes(t *testing.T) {
 	const id, other = "kube-system/kube-scheduler-cp-2", "kube-system/etcd-cp-2"
-	for probed, want := range map[string]casefile.Outcome{id: casefile.Passed, other: casefile.Failed} {
+	for probed, want := range map[string]casefile.CheckResult{id: hasPassed, other: casefile.Failed} {
 		pods := apiprobe.Pods{Ready: 5, Unprobed: map[string]string{id: id + " on cp-2"}}
 		got := podsCheck([]apiResult{{Answer: apiprobe.Answer{Pods: cluster.Is(pods)}}, {Answer: apiprobe.Answer{Probed: []string{probed}}}})
-		says := map[casefile.Outcome]string{casefile.Passed: "again: 6.", casefile.Failed: id + " on cp-2"}[want]
+		says := map[casefile.CheckResult]string{hasPassed: "again: 6.", casefile.Failed: id + " on cp-2"}[want]
 		if got.Result != want || !strings.Contains(got.Text.String(), says) {
 			t.Errorf("%s passes its probes: got %+v, want %s with %q", probed, got, want, says)
 		}

@@ -3,6 +3,7 @@ package verify
 import (
 	"cmp"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
@@ -30,7 +31,7 @@ func (v verifier) quota() []casefile.Check {
 		fullest = max(fullest, percent, 1)
 	}
 	if fullest == 0 {
-		return []casefile.Check{skipped("quota", "verify.quota-unknown", "No member reports a quota.")}
+		return []casefile.Check{unchecked("quota", i18n.Textf("no member reports a quota"))}
 	}
-	return []casefile.Check{passed("quota", "verify.quota", "No db takes more than %d%% of its quota.", fullest)}
+	return []casefile.Check{passed("quota", v.ofMembers("live"), "verify.quota", "No db takes more than %d%% of its quota.", fullest)}
 }

@@ -11,12 +11,12 @@ import (
 func TestQuotaAfterAnAlarm(t *testing.T) {
 	for _, x := range []struct {
 		size, quota int64
-		want        casefile.Outcome
+		want        casefile.CheckResult
 		says        string
 	}{
-		{900, 1000, casefile.Passed, "more than 90%"},
+		{900, 1000, hasPassed, "more than 90%"},
 		{910, 1000, casefile.Failed, "91% of the quota"},
-		{1, 1000, casefile.Passed, "more than 1%"},
+		{1, 1000, hasPassed, "more than 1%"},
 		{900, 0, casefile.NotApplicable, "No member reports"},
 	} {
 		v := verifierAfterRun(action.DisarmAlarm{}, "{}")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -78,11 +79,11 @@ func nodesCheck(s action.Service) casefile.Check {
 			"Some nodes have not come back: %s. Check `journalctl -u kubelet` on them.",
 			i18n.Join(i18n.RecordedAll(nodes.Missing, nodes.MissingText), "; "))
 	case len(nodes.Before) > 0:
-		return passed("nodes", "verify.nodes-before",
+		return passed("nodes", verdict.Lookup("API", &s, "nodes"), "verify.nodes-before",
 			"Ready and renewing their leases: %s. These problems existed before the recovery: %s.",
 			strings.Join(nodes.Ready, ", "), i18n.Join(i18n.RecordedAll(nodes.Before, nodes.BeforeText), "; "))
 	}
-	return passed("nodes", "verify.nodes", "All nodes are Ready and renew their leases: %s.", strings.Join(nodes.Ready, ", "))
+	return passed("nodes", verdict.Lookup("API", &s, "nodes"), "verify.nodes", "All nodes are Ready and renew their leases: %s.", strings.Join(nodes.Ready, ", "))
 }
 
 // endpointsCheck checks that the endpoints of the service "kubernetes" are exactly the API servers.
@@ -103,7 +104,7 @@ func endpointsCheck(s action.Service) casefile.Check {
 			"The Service \"kubernetes\" has endpoints that do not respond: %s. Connections to them fail. API servers remove stale endpoints within seconds, unless --endpoint-reconciler-type disables that.",
 			strings.Join(e.Stale, ", "))
 	}
-	return passed("endpoints", "verify.endpoints",
+	return passed("endpoints", verdict.Lookup("API", &s, "endpoints"), "verify.endpoints",
 		"The endpoints of the Service \"kubernetes\" are exactly the API servers: %s.", strings.Join(e.Addresses, ", "))
 }
 
@@ -115,20 +116,20 @@ func balancerCheck(s action.Service, url string) casefile.Check {
 		return failed("load-balancer", "verify.balancer-not-ready",
 			"The API is not ready behind the load balancer %s: %s.", url, s.Balancer.Explain())
 	case b.SharedCertificate:
-		return passed("load-balancer", "verify.balancer-shared",
+		return passed("load-balancer", verdict.Lookup("API", &s, "balancer"), "verify.balancer-shared",
 			"The API is ready behind the load balancer %s. The servers share one certificate, so Salvor cannot tell which of them it reaches.", url)
 	case b.EndsTLS && b.Seen < b.Of:
-		return passed("load-balancer", "verify.balancer-ends-tls",
+		return passed("load-balancer", verdict.Lookup("API", &s, "balancer"), "verify.balancer-ends-tls",
 			"The API is ready behind the load balancer %s. It terminates TLS, so Salvor cannot tell which API servers it reaches.", url)
 	case b.Floating && b.Seen < b.Of:
-		return passed("load-balancer", "verify.balancer-floating",
+		return passed("load-balancer", verdict.Lookup("API", &s, "balancer"), "verify.balancer-floating",
 			"The API is ready at %s. That is a virtual IP, which leads to one API server at a time.", url)
 	case b.Seen < b.Of:
-		return passed("load-balancer", "verify.balancer-some",
+		return passed("load-balancer", verdict.Lookup("API", &s, "balancer"), "verify.balancer-some",
 			"The API is ready behind the load balancer %s, but requests from this host reached only %d of %d API {server|servers}. The load balancer may pin each client to one server, or consider the others down.",
 			url, b.Seen, b.Of)
 	}
-	return passed("load-balancer", "verify.balancer", "The load balancer %s reaches {2:|all }%d API {server|servers}.", url, b.Of)
+	return passed("load-balancer", verdict.Lookup("API", &s, "balancer"), "verify.balancer", "The load balancer %s reaches {2:|all }%d API {server|servers}.", url, b.Of)
 }
 
 // coveredByChecks reports whether the other checks show that a step's goal was reached although the
@@ -136,7 +137,7 @@ func balancerCheck(s action.Service, url string) casefile.Check {
 func (v verifier) coveredByChecks(s plan.Step, last map[plan.StepID]casefile.Event, checks []casefile.Check) bool {
 	allPassed := func(names ...string) bool {
 		for _, name := range names {
-			if !slices.ContainsFunc(checks, func(c casefile.Check) bool { return c.Name == name && c.Result == casefile.Passed }) {
+			if !slices.ContainsFunc(checks, func(c casefile.Check) bool { return c.Name == name && c.Result.Passed() }) {
 				return false
 			}
 		}

@@ -45,7 +45,7 @@ func TestFailedWaitIsCoveredByChecks(t *testing.T) {
 		}
 		var checks []casefile.Check
 		for _, name := range c.passed {
-			checks = append(checks, casefile.Check{Name: name, Result: casefile.Passed})
+			checks = append(checks, casefile.Check{Name: name, Result: hasPassed})
 		}
 		got := ""
 		for _, x := range v.steps(checks) {
@@ -68,22 +68,22 @@ func TestServiceChecks(t *testing.T) {
 	}
 	for _, c := range []struct {
 		got  casefile.Check
-		want casefile.Outcome
+		want casefile.CheckResult
 		says string
 	}{
-		{nodes(action.NodeReadiness{Ready: []string{"a"}}), casefile.Passed, "a"},
-		{nodes(action.NodeReadiness{Ready: []string{"a"}, Before: []string{"w is not Ready"}}), casefile.Passed, "w is not Ready"},
+		{nodes(action.NodeReadiness{Ready: []string{"a"}}), hasPassed, "a"},
+		{nodes(action.NodeReadiness{Ready: []string{"a"}, Before: []string{"w is not Ready"}}), hasPassed, "w is not Ready"},
 		{nodes(action.NodeReadiness{Ready: []string{"a"}, Missing: []string{"b is not Ready"}}), casefile.Failed, "b is not Ready"},
 		{nodesCheck(action.Service{Nodes: cluster.Is(action.NodeReadiness{}), DeletedServers: []string{"a"}}), casefile.Failed, "being deleted"},
 		{nodesCheck(action.Service{}), casefile.NotKnown, ""},
-		{ends(action.EndpointStatus{Addresses: []string{"10.0.0.1"}}), casefile.Passed, "10.0.0.1"},
+		{ends(action.EndpointStatus{Addresses: []string{"10.0.0.1"}}), hasPassed, "10.0.0.1"},
 		{ends(action.EndpointStatus{Stale: []string{"10.0.0.9:6443"}}), casefile.Failed, "10.0.0.9"},
 		{ends(action.EndpointStatus{Missing: []string{"https://b"}}), casefile.Failed, "https://b"},
-		{lb(action.BalancerStatus{Seen: 3, Of: 3}), casefile.Passed, "all 3"},
-		{lb(action.BalancerStatus{Seen: 1, Of: 3}), casefile.Passed, "1 of 3"},
-		{lb(action.BalancerStatus{Seen: 1, Of: 3, Floating: true}), casefile.Passed, "virtual IP"},
-		{lb(action.BalancerStatus{EndsTLS: true, Of: 3}), casefile.Passed, "terminates TLS"},
-		{lb(action.BalancerStatus{Seen: 3, Of: 3, EndsTLS: true, Floating: true}), casefile.Passed, "all 3"},
+		{lb(action.BalancerStatus{Seen: 3, Of: 3}), hasPassed, "all 3"},
+		{lb(action.BalancerStatus{Seen: 1, Of: 3}), hasPassed, "1 of 3"},
+		{lb(action.BalancerStatus{Seen: 1, Of: 3, Floating: true}), hasPassed, "virtual IP"},
+		{lb(action.BalancerStatus{EndsTLS: true, Of: 3}), hasPassed, "terminates TLS"},
+		{lb(action.BalancerStatus{Seen: 3, Of: 3, EndsTLS: true, Floating: true}), hasPassed, "all 3"},
 		{balancerCheck(action.Service{Balancer: cluster.Unknown[action.BalancerStatus]("status 503")}, "https://lb"), casefile.Failed, "503"},
 	} {
 		if c.got.Result != c.want || !strings.Contains(c.got.Text.String(), c.says) {

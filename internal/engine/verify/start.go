@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
@@ -11,13 +12,13 @@ import (
 // start configuration was not observed.
 func (v verifier) nextStart() []casefile.Check {
 	var wrong, unknowns []i18n.Text
-	observed := false
+	var evidence verdict.Evidence
 	for _, name := range v.Plan.Expect.Members {
 		m, ok := v.Facts.Member(name)
 		if !ok || !m.Start.OK && m.Start.Why == "" { // it was not observed, and no attempt failed
 			continue
 		}
-		observed = true
+		evidence = append(evidence, verdict.Lookup(name, &m, "nextStart")...)
 		switch s := m.Start.Value; {
 		case !m.Start.OK:
 			unknowns = append(unknowns, about(name, m.Start.Explain()))
@@ -43,8 +44,8 @@ func (v verifier) nextStart() []casefile.Check {
 			i18n.Join(wrong, "; "))}
 	case len(unknowns) > 0:
 		return []casefile.Check{unknown("next-start", i18n.Join(unknowns, "; "))}
-	case observed:
-		return []casefile.Check{passed("next-start", "verify.next-start",
+	case len(evidence) > 0:
+		return []casefile.Check{passed("next-start", evidence, "verify.next-start",
 			"Every member will next start with its current data dir and without --force-new-cluster.")}
 	}
 	return nil

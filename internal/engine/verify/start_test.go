@@ -14,10 +14,10 @@ import (
 func TestNextStart(t *testing.T) {
 	for name, k := range map[string]struct {
 		start cluster.Known[cluster.NextStart]
-		want  casefile.Outcome
+		want  casefile.CheckResult
 		says  string
 	}{
-		"as it is":            {cluster.Is(cluster.NextStart{DataDir: "/d"}), casefile.Passed, ""},
+		"as it is":            {cluster.Is(cluster.NextStart{DataDir: "/d"}), hasPassed, ""},
 		"a new cluster":       {cluster.Is(cluster.NextStart{Forced: []string{"/m/etcd.yaml"}}), casefile.Failed, "/m/etcd.yaml"},
 		"an emptied data dir": {cluster.Is(cluster.NextStart{Deletes: []string{"rm -rf /d"}}), casefile.Failed, "rm -rf /d"},
 		"nothing to start":    {cluster.Is(cluster.NextStart{MissingFiles: []string{"/m/gone.yaml"}}), casefile.Failed, "/m/gone.yaml"},
@@ -45,7 +45,7 @@ func TestEmbeddedMembersAreVerified(t *testing.T) {
 	p.Expect.Checks = []plan.Check{plan.CheckMembers, plan.CheckNextStart}
 	got := Verify(t.Context(), Subject{Plan: p, Facts: w.Facts}, w.Facts.At).Checks
 	const want = "m1 has cluster-reset in /config.yaml"
-	if text := got[1].Text.String(); got[0].Result != casefile.Passed || !strings.Contains(text, want) {
+	if text := got[1].Text.String(); !got[0].Result.Passed() || !strings.Contains(text, want) {
 		t.Errorf("got %+v, want the members to pass, and %q", got, want)
 	}
 	got = Verify(t.Context(), Subject{Plan: p, Facts: stories.HealthyServers().Facts}, w.Facts.At).Checks

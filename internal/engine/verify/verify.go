@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -98,25 +99,24 @@ func Verify(ctx context.Context, s Subject, now time.Time) casefile.Verdict {
 			v.live = append(v.live, liveMember{m, f.Live.Value})
 		}
 	}
-	out := casefile.Verdict{At: now}
+	var checks []casefile.Check
 	reached, missed := v.lateWorkers()
 	v.Plan.Expect.Nodes = slices.Concat(v.Plan.Expect.Nodes, reached)
 	known := checkFuncs()
 	for _, name := range s.Plan.Checks() {
 		if check := known[name]; check != nil {
-			out.Checks = append(out.Checks, check(v, ctx, out.Checks)...)
+			checks = append(checks, check(v, ctx, checks)...)
 		} else {
-			out.Checks = append(out.Checks, unknown(string(name), i18n.Textf("this version of Salvor does not support this check")))
+			checks = append(checks, unknown(string(name), i18n.Textf("this version of Salvor does not support this check")))
 		}
 	}
-	out.Checks = append(out.Checks, missed...)
+	checks = append(checks, missed...)
 	if s.Plan.Config.Embedded() {
-		for i, c := range out.Checks {
-			out.Checks[i].Text = rules.ServerVariant(c.Text)
+		for i, c := range checks {
+			checks[i].Text = rules.ServerVariant(c.Text)
 		}
 	}
-	out.Passed = len(out.Checks) > 0 && !slices.ContainsFunc(out.Checks, casefile.Check.Blocks)
-	return out
+	return casefile.Judge(now, checks)
 }
 
 // Explanations that several checks use for an unknown result.
@@ -133,27 +133,6 @@ func about(subject string, why any) i18n.Text {
 	return i18n.Textf("%s: %v", subject, why)
 }
 
-func passed(name, id, format string, args ...any) casefile.Check {
-	return casefile.Check{Name: name, Result: casefile.Passed, Text: i18n.New(id, format, args...)}
-}
-
-func failed(name, id, format string, args ...any) casefile.Check {
-	return casefile.Check{Name: name, Result: casefile.Failed, Text: i18n.New(id, format, args...)}
-}
-
-func unknown(name string, why any) casefile.Check {
-	return casefile.Check{Name: name, Result: casefile.NotKnown, Text: i18n.New("verify.unknown", "Unknown: %v.", why)}
-}
-
-// notApplicable is like unknown, but does not block the verdict.
-func notApplicable(name string, why any) casefile.Check {
-	return casefile.Check{Name: name, Result: casefile.NotApplicable, Text: i18n.New("verify.unknown", "Unknown: %v.", why)}
-}
-
-func skipped(name, id, format string, args ...any) casefile.Check {
-	return casefile.Check{Name: name, Result: casefile.NotApplicable, Text: i18n.New(id, format, args...)}
-}
-
 // leader checks that all members agree on one leader.
 func (v verifier) leader(context.Context) casefile.Check {
 	leaders := map[cluster.ID]bool{}
@@ -166,7 +145,7 @@ func (v verifier) leader(context.Context) casefile.Check {
 	}
 	for _, m := range v.live {
 		if m.MemberID == m.Leader {
-			return passed("one-leader", "verify.one-leader", "One leader: %s.", m.Name)
+			return passed("one-leader", v.ofMembers("live"), "verify.one-leader", "One leader: %s.", m.Name)
 		}
 	}
 	return failed("one-leader", "verify.no-leader", "There is no single leader: %s.", i18n.Textf("the leader is not one of the responding members"))
@@ -186,7 +165,7 @@ func (v verifier) members(context.Context) casefile.Check {
 			return membersDiffer(want, m.Name+": "+got)
 		}
 	}
-	return passed("members", "verify.members", "The members are as planned: %s.", strings.Join(want, ", "))
+	return passed("members", v.ofMembers("live.members"), "verify.members", "The members are as planned: %s.", strings.Join(want, ", "))
 }
 
 // voterNames lists the entries under their configured names.
@@ -230,7 +209,7 @@ func (v verifier) clusterID(context.Context) casefile.Check {
 	if len(v.live) == 0 {
 		return unknown("cluster-id", noMemberResponds)
 	}
-	return passed("cluster-id", "verify.cluster-id", "Every member reports cluster ID %s.", want)
+	return passed("cluster-id", v.ofMembers("live"), "verify.cluster-id", "Every member reports cluster ID %s.", want)
 }
 
 func (v verifier) alarms(context.Context) casefile.Check {
@@ -249,7 +228,7 @@ func (v verifier) alarms(context.Context) casefile.Check {
 	case len(found) > 0:
 		return failed("alarms", "verify.alarms", "Active alarms: %s.", strings.Join(found, ", "))
 	}
-	return passed("alarms", "verify.alarms-none", "No alarms are active.")
+	return passed("alarms", v.ofMembers("live.alarms"), "verify.alarms-none", "No alarms are active.")
 }
 
 // revision checks that no client can have seen a higher revision than the members have now.
@@ -267,10 +246,10 @@ func (v verifier) revision(context.Context) casefile.Check {
 		return failed("revision", "verify.revision-low",
 			"Revision %d is below the highest seen before (%d), so old watches would silently miss events.", low, v.Plan.Expect.MinRevision)
 	case v.Plan.KeepsRevision():
-		return passed("revision", "verify.revision-own",
+		return passed("revision", v.ofMembers("live"), "verify.revision-own",
 			"Revision %d continues the chosen history. Clients that saw the other history may be ahead of it.", low)
 	}
-	return passed("revision", "verify.revision",
+	return passed("revision", v.ofMembers("live"), "verify.revision",
 		"Revision %d is at least the highest seen before (%d), so no client is ahead of it.", low, v.Plan.Expect.MinRevision)
 }
 
@@ -292,12 +271,13 @@ func (v verifier) hash(ctx context.Context) casefile.Check {
 	}
 	var h cluster.Known[cluster.HashKV]
 	var list []string
+	var evidence verdict.Evidence
 	hashes, compactions := map[cluster.HashKV]bool{}, map[int64]bool{}
 	for _, m := range v.live {
 		if h = (verifier{v.Subject, []liveMember{m}}).probe(ctx, rpc.ProbeRequest{HashAt: at})[0].Hash; !h.OK {
 			return unknown("hash-equal", about(m.Name, h.Explain()))
 		}
-		compactions[h.Value.CompactRevision] = true
+		compactions[h.Value.CompactRevision], evidence = true, append(evidence, verdict.Observed(m.Name+": hash", h)...)
 		hashes[cluster.HashKV{Revision: at, CompactRevision: h.Value.CompactRevision, Hash: h.Value.Hash}] = true
 		list = append(list, fmt.Sprintf("%s %d (compacted %d)", m.Name, h.Value.Hash, h.Value.CompactRevision))
 	}
@@ -308,7 +288,7 @@ func (v verifier) hash(ctx context.Context) casefile.Check {
 		return failed("hash-equal", "verify.hash-differs",
 			"The members have different data: %s. Do not let clients reconnect.", strings.Join(list, ", "))
 	}
-	return passed("hash-equal", "verify.hash-equal",
+	return passed("hash-equal", evidence, "verify.hash-equal",
 		"{3:|All }%[3]d {member has|members have} the same data: HashKV %[2]d at revision %[1]d.", at, h.Value.Hash, len(v.live))
 }
 
@@ -343,7 +323,8 @@ func (v verifier) content(ctx context.Context) casefile.Check {
 		return unknown("content", noMemberResponds)
 	}
 	compacted := false
-	for i, a := range v.probe(ctx, rpc.ProbeRequest{ContentAt: built.Revision}) {
+	answers := v.probe(ctx, rpc.ProbeRequest{ContentAt: built.Revision})
+	for i, a := range answers {
 		switch {
 		case a.ContentCompacted:
 			compacted = true
@@ -358,7 +339,7 @@ func (v verifier) content(ctx context.Context) casefile.Check {
 	if compacted {
 		return v.contentAfterCompaction(ctx, built.Revision)
 	}
-	return passed("content", "verify.content-equal",
+	return passed("content", append(v.ofStep(from), v.ofProbes(answers, "content")...), "verify.content-equal",
 		"All keys match the source: %d {key|keys} at revision %d, sha256 %s.",
 		image.Content.Keys, built.Revision, shortDigest(image.Content.SHA256))
 }
@@ -387,7 +368,7 @@ func (v verifier) source() []casefile.Check {
 // passedIn returns a verdict's check with the given name, if it passed.
 func passedIn(v casefile.Verdict, name string) (casefile.Check, bool) {
 	for _, c := range v.Checks {
-		if c.Name == name && c.Result == casefile.Passed {
+		if c.Name == name && c.Result.Passed() {
 			return c, true
 		}
 	}
@@ -407,7 +388,7 @@ func (v verifier) canary(context.Context) casefile.Check {
 			Revision int64 `json:"revision"`
 		}
 		if err := json.Unmarshal(e.Result, &r); err == nil && r.Revision > 0 {
-			return passed("canary", "verify.canary",
+			return passed("canary", v.ofStep(s.ID), "verify.canary",
 				"A new key was written, read from every member and seen by a watch, at revision %d.", r.Revision)
 		}
 	}
@@ -428,7 +409,8 @@ func (v verifier) oldWatch(ctx context.Context) casefile.Check {
 	if len(v.live) == 0 {
 		return unknown("old-watch", noMemberResponds)
 	}
-	for i, a := range v.probe(ctx, rpc.ProbeRequest{WatchFrom: from}) {
+	answers := v.probe(ctx, rpc.ProbeRequest{WatchFrom: from})
+	for i, a := range answers {
 		switch {
 		case !a.Compacted.OK:
 			return unknown("old-watch", about(v.live[i].Name, a.Compacted.Explain()))
@@ -437,7 +419,7 @@ func (v verifier) oldWatch(ctx context.Context) casefile.Check {
 				"An old watch (revision %d) stays open without an error, so clients miss events. Restart kube-apiserver and the node agents.", from)
 		}
 	}
-	return passed("old-watch", "verify.old-watch",
+	return passed("old-watch", v.ofProbes(answers, "compacted"), "verify.old-watch",
 		"An old watch (revision %d) is rejected as compacted, so clients relist and miss no events.", from)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/upgrade"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -21,7 +22,7 @@ func (v verifier) versions(context.Context, []casefile.Check) []casefile.Check {
 	if g == nil {
 		return nil
 	}
-	check := passed(name, "verify.versions", "The control plane runs Kubernetes %s.", g.Version)
+	check := passed(name, v.ofManifests(), "verify.versions", "The control plane runs Kubernetes %s.", g.Version)
 	if why := v.otherVersion(*g); !why.IsZero() {
 		check = casefile.Check{Name: name, Result: casefile.Failed, Text: why}
 	}
@@ -31,24 +32,38 @@ func (v verifier) versions(context.Context, []casefile.Check) []casefile.Check {
 	return []casefile.Check{check}
 }
 
+// ofManifests returns the evidence of the manifests of the control plane nodes that a downgrade covers.
+func (v verifier) ofManifests() (e verdict.Evidence) {
+	for _, h := range v.downgradedHosts() {
+		e = append(e, verdict.Lookup(h.Name, &h, "node.kubernetes.manifests")...)
+	}
+	return e
+}
+
+func (v verifier) downgradedHosts() (hosts []cluster.HostFacts) {
+	for _, n := range v.Plan.Config.APIServers() {
+		h, _ := v.Facts.Host(n.Host)
+		if h.Name = n.Host; !v.Facts.IsGone(n.Host) && len(h.ResetFiles()) == 0 {
+			hosts = append(hosts, h)
+		}
+	}
+	return hosts
+}
+
 // otherVersion describes the first program that was not seen to have the planned version.
 func (v verifier) otherVersion(g plan.Downgrade) i18n.Text {
 	differs := func(subject, program, version, want string) i18n.Text {
 		return i18n.Textf("%s: %s has version %s instead of %s.", subject, program, cmp.Or(version, "?"), want)
 	}
 	all := upgrade.Observed(v.Facts)
-	for _, n := range v.Plan.Config.APIServers() {
-		h, _ := v.Facts.Host(n.Host)
-		if leftOut := v.Facts.IsGone(n.Host) || len(h.ResetFiles()) > 0; leftOut {
-			continue
-		}
-		own := slices.DeleteFunc(slices.Clone(all), func(x upgrade.Node) bool { return x.Name != n.Host })
+	for _, h := range v.downgradedHosts() {
+		own := slices.DeleteFunc(slices.Clone(all), func(x upgrade.Node) bool { return x.Name != h.Name })
 		if versions := strings.Join(own.ControlPlane(), ", "); versions != g.Version {
-			return differs(n.Host, "Kubernetes", versions, g.Version)
+			return differs(h.Name, "Kubernetes", versions, g.Version)
 		}
 		for _, api := range h.Node.APIServers {
 			if running := cluster.Release(api.Version); api.Direct && running != "" && running != g.Version {
-				return differs(n.Host, string(cluster.RoleAPIServer), running, g.Version)
+				return differs(h.Name, string(cluster.RoleAPIServer), running, g.Version)
 			}
 		}
 	}

@@ -42,7 +42,7 @@ func TestVersionsAfterADowngrade(t *testing.T) {
 			p := plan.Plan{Config: w.Facts.Config, Downgrade: &plan.Downgrade{Version: "1.31.4", Etcd: "3.5.21"}}
 			want := casefile.Failed
 			if x.fails == "" {
-				want = casefile.Passed
+				want = hasPassed
 			}
 			wantCheck(t, verifier{Subject{Plan: p, Facts: w.Facts}, []liveMember{m}}.versions(t.Context(), nil)[0], want, x.fails)
 		})

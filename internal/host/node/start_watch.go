@@ -70,11 +70,12 @@ func (w StartWatch) isFinal(r logscan.Repeat) bool {
 
 // PodErrors returns the last error since a time with which a kubelet has failed to start a program's static pod.
 func PodErrors(ctx context.Context, kubelet, program string, since time.Time) logscan.Repeat {
-	return logscan.PodErrors(journalSince(ctx, kubelet, since), program, since)
+	log, _ := journalSince(ctx, kubelet, since) // without an error from it, the caller keeps waiting
+	return logscan.PodErrors(log, program, since)
 }
 
 // CurrentLog returns what the running process of a unit has logged within a time.
-func CurrentLog(ctx context.Context, unit string, window time.Duration) []byte {
+func CurrentLog(ctx context.Context, unit string, window time.Duration) ([]byte, error) {
 	since := time.Now().Add(-window)
 	if u, _ := ShowUnit(ctx, unit); u.MainPID > 0 && StartOf(u.MainPID).After(since) { // without its start, the window applies
 		since = StartOf(u.MainPID)
@@ -84,12 +85,12 @@ func CurrentLog(ctx context.Context, unit string, window time.Duration) []byte {
 
 // UnitExits returns the last fatal error of a unit since a time.
 func UnitExits(ctx context.Context, unit string, since time.Time) logscan.Repeat {
-	return logscan.Exits(journalSince(ctx, unit, since), since)
+	log, _ := journalSince(ctx, unit, since) // as in PodErrors
+	return logscan.Exits(log, since)
 }
 
-func journalSince(ctx context.Context, unit string, since time.Time) []byte {
-	log, _ := Journal(ctx, "--unit="+unit, "--since=@"+strconv.FormatInt(since.Unix(), 10)) // an unreadable one proves nothing
-	return log
+func journalSince(ctx context.Context, unit string, since time.Time) ([]byte, error) {
+	return Journal(ctx, "--unit="+unit, "--since=@"+strconv.FormatInt(since.Unix(), 10))
 }
 
 // podRuns collects the logs of a static pod's failed runs, because the kubelet keeps only the last two.

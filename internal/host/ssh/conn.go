@@ -199,7 +199,7 @@ func (o Options) handshake(ctx context.Context, raw *countingConn, to sshconfig.
 	keys := o.Keys.offer(to.Identities, to.IdentitiesOnly, timeout.pause)
 	defer keys.close()
 	auth := []ssh.AuthMethod{ssh.PublicKeys(keys.signers...)}
-	trial := passwordTrial{keys: o.Keys, account: account{user: to.User, address: to.HostPort()}, share: raw.isDestination}
+	trial := passwordTrial{keys: o.Keys, account: account{user: to.User, address: to.HostPort(), worker: o.Worker && raw.isDestination}, share: raw.isDestination}
 	login := passwordLogin{passwordTrial: trial, pause: timeout.pause}
 	defer login.end()
 	if !o.keysOnly && !o.ForcedCommand && !o.Keys.Unattended {

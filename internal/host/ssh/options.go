@@ -29,6 +29,8 @@ type Options struct {
 	// Keys holds the agent and the keys that this process has loaded. Hosts share it, so that each
 	// passphrase is requested only once.
 	Keys *Keys
+	// Worker keeps the passwords of the control plane from being offered to this host.
+	Worker bool
 	// Sudo runs every remote command through sudo.
 	Sudo bool
 	// StateDir is Salvor's directory on the host. The binary is stored in its bin subdirectory.

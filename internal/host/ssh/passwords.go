@@ -11,10 +11,12 @@ import (
 type account struct {
 	user, address string
 	sudo          bool
+	// worker is true for a host outside the control plane, which runs the applications' code.
+	worker bool
 }
 
-// onAnyHost returns the account under which the hosts share a password.
-func (a account) onAnyHost() account { return account{user: a.user, sudo: a.sudo} }
+// onAnyHost returns the account under which the hosts share a password. Workers share one only with each other.
+func (a account) onAnyHost() account { return account{user: a.user, sudo: a.sudo, worker: a.worker} }
 
 // passwordState is what this process knows about an account. It is kept only in memory.
 type passwordState struct {
@@ -61,7 +63,7 @@ func (k *Keys) stateOf(a account) *passwordState {
 func (k *Keys) password(a account, share bool) (string, error) {
 	k.asking.Lock()
 	defer k.asking.Unlock()
-	own, login := k.stateOf(a), k.stateOf(account{user: a.user, address: a.address})
+	own, login := k.stateOf(a), k.stateOf(account{user: a.user, address: a.address, worker: a.worker})
 	shared := own
 	if share {
 		shared = k.stateOf(a.onAnyHost())

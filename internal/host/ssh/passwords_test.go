@@ -124,6 +124,16 @@ func TestJumpHostGetsOnlyItsOwnPassword(t *testing.T) {
 	}
 }
 
+func TestIntegrationWorkersDoNotGetTheControlPlanesPassword(t *testing.T) {
+	t.Parallel()
+	keys := typing(t, sshtest.Password, sshtest.Password) // once for the control plane, and once for the workers
+	for _, isWorker := range []bool{false, true, true, false} {
+		o := smallOptions(t, sshtest.StartWithAccount(t, "", withPasswords), keys)
+		o.Worker, o.Sudo = isWorker, true
+		checkRunsAsRoot(t, newTransport(t, o))
+	}
+}
+
 func TestTimeAtAPromptDoesNotCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &Transport{opts: Options{Keys: &Keys{}}}

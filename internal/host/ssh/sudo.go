@@ -40,7 +40,7 @@ func (c *conn) trySudo(ctx context.Context, o Options, input string, flags ...st
 // prepareSudo checks that sudo works on a new connection, and finds the password if it needs one.
 // Each password is tried by itself, because sudo would take a command's input for further attempts.
 func (c *conn) prepareSudo(ctx context.Context, o Options) error {
-	a := account{user: o.Address.User, address: o.Address.HostPort(), sudo: true}
+	a := account{user: o.Address.User, address: o.Address.HostPort(), sudo: true, worker: o.Worker}
 	needsPassword, known := o.Keys.sudoNeedsPassword.Load(a)
 	if !known {
 		err := c.trySudo(ctx, o, "", "-n")

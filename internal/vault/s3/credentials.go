@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -60,12 +61,37 @@ func findKey(ctx context.Context, o Options) (Key, error) {
 
 // keyFromFile reads one profile. Unlike the SDK's parser, it accepts a byte order mark, and a key without a section.
 func keyFromFile(ctx context.Context, path, profile string) (Key, error) {
+	if k, found := staticKey(path, profile); found {
+		return k, nil
+	}
 	file := credentials.FileAWSCredentials{Filename: path, Profile: profile}
 	v, err := file.RetrieveWithCredContext(&credentials.CredContext{Context: ctx})
 	if err != nil {
 		return Key{}, i18n.Errorf("read S3 credentials: %w", err)
 	}
 	return Key{v.AccessKeyID, v.SecretAccessKey, i18n.Verbatim(path), v.SessionToken, v.Expiration}, nil
+}
+
+// staticKey returns the key that a profile spells out. minio-go would cut a secret short at # or ;, which
+// the AWS CLI keeps.
+func staticKey(path, profile string) (Key, bool) {
+	parsed, err := ini.LoadSources(ini.LoadOptions{SpaceBeforeInlineComment: true, IgnoreContinuation: true}, path)
+	if err != nil { // keyFromFile reports this error
+		return Key{}, false
+	}
+	s := parsed.Section(profile)
+	k := Key{ID: s.Key("aws_access_key_id").Value(), Secret: s.Key("aws_secret_access_key").Value(),
+		token: s.Key("aws_session_token").Value(), Origin: i18n.Verbatim(path)}
+	return k, k.ID != "" && !s.HasKey("credential_process")
+}
+
+// File returns a credentials file whose default profile has the key.
+func (k Key) File() []byte {
+	secret := k.Secret
+	if strings.ContainsAny(secret, " \t\"'`") {
+		secret = `"""` + secret + `"""`
+	}
+	return fmt.Appendf(nil, "[%s]\naws_access_key_id = %s\naws_secret_access_key = %s\n", defaultProfile, k.ID, secret)
 }
 
 func loadCredentials(o Options) *credentials.Credentials {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"github.com/salvor-project/salvor/internal/vault/s3"
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
@@ -40,6 +41,18 @@ func TestIntegrationProfiles(t *testing.T) {
 		}
 		if _, err := open(t, o).List(t.Context(), ""); (err == nil) != (c.says == "") || !strings.Contains(fmt.Sprint(err), c.says) {
 			t.Errorf("%s: want %q, got %v", name, c.says, err)
+		}
+	}
+}
+
+func TestSecretsSurviveTheirFile(t *testing.T) {
+	for _, secret := range []string{"plain/+", "ab#cd", "ab;cd", "#ab", "a #b ;c", `"ab"`, "`ab`", `ab\`, "a%(b)s"} {
+		path := filepath.Join(t.TempDir(), "credentials")
+		if err := os.WriteFile(path, s3.Key{ID: "id", Secret: secret}.File(), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := s3.AccessKey(path, ""); got.Secret != secret {
+			t.Errorf("got %q, %v, want %q", got.Secret, err, secret)
 		}
 	}
 }

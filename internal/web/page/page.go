@@ -16,6 +16,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -156,4 +157,9 @@ func (s State) Label() i18n.Text {
 		return i18n.Textf("Running")
 	}
 	return i18n.Textf("Unknown")
+}
+
+// StateOf returns the state that shows the outcome of a check.
+func StateOf(o verdict.Outcome) State {
+	return map[verdict.Outcome]State{verdict.Unknown: Unknown, verdict.NotApplicable: OK, verdict.Passed: OK, verdict.Warned: Warning, verdict.Failed: Problem}[o]
 }

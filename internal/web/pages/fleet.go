@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow/fleet"
 	"github.com/salvor-project/salvor/internal/workflow/status"
@@ -41,7 +42,7 @@ type fleetView struct {
 
 	// Search and State are the filter, and Rows is one page of its matches.
 	Search string
-	State  status.State
+	State  string
 	Rows   []fleetRow
 	// Previous and Next are zero if there is no such page.
 	Page, Pages, Previous, Next int
@@ -49,7 +50,9 @@ type fleetView struct {
 
 // fleetFigure is the number of clusters in one state.
 type fleetFigure struct {
-	State status.State
+	// State is the word for it in the filter.
+	State string
+	Class page.State
 	Label i18n.Text
 	Count int
 }
@@ -60,20 +63,17 @@ type fleetRow struct {
 }
 
 // Class returns the console's equivalent of a state.
-func (fleetView) Class(s status.State) page.State {
-	if s == status.Remark {
-		return page.Warning
-	}
-	return page.State(s)
-}
+func (fleetView) Class(s status.State) page.State { return page.StateOf(s.Outcome()) }
 
 func (v *fleetView) fill(o fleet.Overview, query url.Values) {
-	count := func(s status.State, label i18n.Text) fleetFigure { return fleetFigure{s, label, o.Count(s)} }
-	v.Figures = []fleetFigure{count(status.Problem, i18n.Textf("Not safe")), count(status.Unknown, i18n.Textf("Unknown")),
-		count(status.Remark, i18n.Textf("With remarks")), count(status.OK, i18n.Textf("Safe"))}
-	v.Total, v.Unsafe = len(o.Clusters), o.Count(status.Problem, status.Unknown)
+	count := func(state string, of verdict.Outcome, label i18n.Text) fleetFigure {
+		return fleetFigure{state, page.StateOf(of), label, o.Count(of)}
+	}
+	v.Figures = []fleetFigure{count("problem", verdict.Failed, i18n.Textf("Not safe")), count("unknown", verdict.Unknown, i18n.Textf("Unknown")),
+		count("remark", verdict.Warned, i18n.Textf("With remarks")), count("ok", verdict.Passed, i18n.Textf("Safe"))}
+	v.Total, v.Unsafe = len(o.Clusters), o.Count(verdict.Failed, verdict.Unknown)
 	v.Partly = o.PartlyProtected()
-	v.Pending = v.Total - v.Unsafe - o.Count(status.OK, status.Remark)
+	v.Pending = v.Total - v.Unsafe - o.Count(verdict.Passed, verdict.Warned)
 	switch {
 	case v.Unsafe > 0:
 		v.Worst = v.Class(o.Clusters[0].State)
@@ -85,7 +85,7 @@ func (v *fleetView) fill(o fleet.Overview, query url.Values) {
 		v.Worst = page.OK
 	}
 
-	v.Search, v.State = strings.TrimSpace(query.Get("q")), status.State(query.Get("state"))
+	v.Search, v.State = strings.TrimSpace(query.Get("q")), query.Get("state")
 	matches := slices.DeleteFunc(o.Clusters, func(r fleet.Row) bool { return !v.matches(r) })
 	wanted, _ := strconv.Atoi(query.Get("page")) // anything else is the first page
 	v.Pages = (len(matches) + fleetPageSize - 1) / fleetPageSize
@@ -99,6 +99,6 @@ func (v *fleetView) fill(o fleet.Overview, query url.Values) {
 }
 
 func (v *fleetView) matches(r fleet.Row) bool {
-	inState := r.State == v.State && !r.Pending()
+	inState := r.State.String() == v.State && !r.Pending()
 	return (v.State == "" || inState) && strings.Contains(strings.ToLower(r.ID+" "+r.Cluster), strings.ToLower(v.Search))
 }

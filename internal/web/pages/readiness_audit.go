@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/audit"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow/monitor"
@@ -30,15 +31,18 @@ type auditCheck struct {
 }
 
 func newAuditView(r page.Reading[audit.Audit]) auditView {
-	states := map[audit.Grade]page.State{audit.Pass: page.OK, audit.Unknown: page.Unknown, audit.Warn: page.Warning, audit.Fail: page.Problem}
-	by := map[audit.Grade][]auditCheck{}
+	by := map[verdict.Outcome][]auditCheck{}
 	for _, i := range r.Value.Items {
-		by[i.Grade] = append(by[i.Grade], auditCheck{i.Check, i.Title(), states[i.Grade], firstOf(5, i.Notes), commandsOf(i)})
+		by[i.Grade.Outcome()] = append(by[i.Grade.Outcome()], auditCheck{i.Check, i.Title(), page.StateOf(i.Grade.Outcome()), firstOf(5, i.Notes), commandsOf(i)})
 	}
-	return auditView{Reading: r, Postponed: errors.Is(r.Err, monitor.ErrCaseRunning), State: states[r.Value.Grade],
+	v := auditView{Reading: r, Postponed: errors.Is(r.Err, monitor.ErrCaseRunning),
 		Summary: i18n.Textf("%d failed, %d with warnings, %d unknown, %d passed.",
-			len(by[audit.Fail]), len(by[audit.Warn]), len(by[audit.Unknown]), len(by[audit.Pass])),
-		Open: slices.Concat(by[audit.Fail], by[audit.Warn], by[audit.Unknown]), Passed: by[audit.Pass]}
+			len(by[verdict.Failed]), len(by[verdict.Warned]), len(by[verdict.Unknown]), len(by[verdict.Passed])),
+		Open: slices.Concat(by[verdict.Failed], by[verdict.Warned], by[verdict.Unknown]), Passed: by[verdict.Passed]}
+	if len(r.Value.Items) > 0 {
+		v.State = page.StateOf(r.Value.Grade.Outcome())
+	}
+	return v
 }
 
 // Outdated reports whether the audit is left over from an earlier visit.

@@ -66,9 +66,15 @@ func PlanRotation(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, o
 	r.Edits = rotate.Edits(in, r.Old, r.Bundle, false)
 	if o.SAKey {
 		r.Warnings = append(r.Warnings, rotate.InvalidatedSecrets(in)[0])
-		r.Warnings = append(r.Warnings, rotate.RestartsForSAKey(in)...)
+		switch restart := rotate.CalicoRestart(in, cmp.Or(r.Since, time.Now()), time.Now()); {
+		case restart.IsZero():
+		case o.Completes:
+			return p, r, i18n.Errorf("%w: %s", plan.ErrRefused, restart)
+		default:
+			r.Warnings = append(r.Warnings, restart)
+		}
 	} else {
-		r.Warnings = append(r.Warnings, rotate.RestartsForCA(all)...)
+		r.KubeVIP = rotate.HostsWithKubeVIP(all)
 	}
 	p, err = planner(r)
 	return p, r, err
@@ -158,7 +164,7 @@ func PlanNewCA(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, from
 	if len(r.HostsWithoutData) > 0 {
 		r.Warnings = append(r.Warnings, rotate.InvalidatedSecrets(in)...)
 	}
-	r.Warnings = append(r.Warnings, rotate.RestartsForCA(all)...)
+	r.KubeVIP = rotate.HostsWithKubeVIP(all)
 	p, err = plan.NewCA(r)
 	if err := cmp.Or(err, p.CheckRestarts(now.Diagnosis)); err != nil {
 		return p, r, err

@@ -70,7 +70,7 @@ func Run(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster
 	if withLog {
 		image = replayCopy(ctx, w.Progress, v, c, dir, &r)
 	}
-	if r.Succeeded() && r.Try("restore", func() error { return restoreCopy(ctx, v, cfg, c, image, &spec) }) {
+	if !r.Failed() && r.Try("restore", func() error { return restoreCopy(ctx, v, cfg, c, image, &spec) }) {
 		err = r.Run(ctx, spec, programs)
 	}
 	return r, cmp.Or(ctx.Err(), err)

@@ -53,7 +53,7 @@ func dateCell(t, now time.Time) Cell { return Cell{status.Unknown, Relative(t, n
 
 func healthCell(h status.Health) Cell {
 	switch {
-	case h.State.Safe():
+	case status.IsSafe(h.State):
 		return Cell{State: h.State, Text: i18n.Textf("healthy")}
 	case h.State == status.Unknown:
 		return Cell{State: h.State, Text: i18n.Textf("unknown")}

@@ -66,6 +66,7 @@ func publishable(r status.Report) status.Report {
 		r.Survival = new(*r.Survival)
 	}
 	for _, c := range r.Checks() {
+		c.Facts = nil
 		if c.State == status.Unknown && len(c.Text.Nested) > 0 {
 			c.Text = i18n.Textf("unknown: `salvor status` shows why")
 		}
@@ -97,7 +98,7 @@ func decode(b []byte, trusted []ed25519.PublicKey) (d Document, err error) {
 		return d, catalog.ErrDamaged
 	}
 	for _, c := range d.Report.Checks() {
-		if c.State.Severity() < 0 || renderedSize(c.Text) > heartbeat.MaxSize {
+		if renderedSize(c.Text) > heartbeat.MaxSize {
 			return d, catalog.ErrDamaged
 		}
 	}

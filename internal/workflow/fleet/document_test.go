@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/target"
+	"github.com/salvor-project/salvor/internal/workflow/status"
 )
 
 // TestFormat1 reads a status that a real agent published, signed again with neutral names. Do not regenerate it.
@@ -26,7 +27,7 @@ func TestFormat1(t *testing.T) {
 	d, err := decode(o.content, s.trusted)
 	must(t, errors.Join(o.err, err))
 	r := newRow(Entry{}, s, s.judge(o, time.Time{}, d.Published))
-	if !r.State.Safe() || r.Status.Backup.Created.IsZero() || r.Status.Certificates.Expires.IsZero() || len(r.Status.Log.Targets) == 0 || r.Checked.IsZero() {
+	if !status.IsSafe(r.State) || r.Status.Backup.Created.IsZero() || r.Status.Certificates.Expires.IsZero() || len(r.Status.Log.Targets) == 0 || r.Checked.IsZero() {
 		t.Errorf("got %+v, want a safe cluster with a backup, certificates and a log", r)
 	}
 }
@@ -48,12 +49,12 @@ func FuzzStatus(f *testing.F) {
 		return newRow(Entry{}, s, s.judge(stored{Object: target.Object{Key: seed.Object}, content: b}, time.Time{}, seed.Published))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if r := read(b); r.Status != nil || r.State.Safe() {
+		if r := read(b); r.Status != nil || status.IsSafe(r.State) {
 			t.Errorf("an unsigned status was accepted: %+v", r)
 		}
 		signed, _ := catalog.Sign(documentKind, json.RawMessage(b), key) // invalid JSON gives an empty object
 		r := read(signed)
-		if _, err := json.Marshal([]any{r, r.Cells(seed.Published), r.Text.In(i18n.Chinese)}); err != nil || r.Pending() || r.State.Severity() < 0 {
+		if _, err := json.Marshal([]any{r, r.Cells(seed.Published), r.Text.In(i18n.Chinese)}); err != nil || r.Pending() || status.Severity(r.State) < 0 {
 			t.Errorf("got %+v, %v, want a row that can be printed", r, err)
 		}
 	})

@@ -119,7 +119,7 @@ func (r *Reader) Overview(now time.Time) Overview {
 		if expired := row.Status != nil && now.After(row.expires); expired || row.Pending() {
 			row = Row{Entry: e, Cluster: row.Cluster, State: status.Unknown, onlyVault: row.onlyVault}
 		}
-		o.Clusters, o.Safe = append(o.Clusters, row), o.Safe && row.State.Safe()
+		o.Clusters, o.Safe = append(o.Clusters, row), o.Safe && status.IsSafe(row.State)
 	}
 	slices.SortFunc(o.Clusters, func(a, b Row) int { return cmp.Or(b.urgency()-a.urgency(), cmp.Compare(a.ID, b.ID)) })
 	return o

@@ -16,6 +16,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -54,10 +55,10 @@ func (f fixture) want(r *fleet.Reader, want map[string]string) fleet.Overview {
 		f.t.Fatalf("got %d rows, %v, want %d", len(o.Clusters), err, len(want))
 	}
 	for _, row := range o.Clusters {
-		got := string(row.State)
+		got := row.State.String()
 		if row.Status != nil {
 			got += " current"
-		} else if slices.ContainsFunc(row.Cells(o.At), func(c fleet.Cell) bool { return c.State.Safe() || c.Text.String() == "healthy" }) {
+		} else if slices.ContainsFunc(row.Cells(o.At), func(c fleet.Cell) bool { return status.IsSafe(c.State) || c.Text.String() == "healthy" }) {
 			f.t.Errorf("%s has no current status, but shows %v", row.ID, row.Cells(o.At))
 		}
 		for _, finding := range row.Findings {
@@ -105,7 +106,6 @@ func TestIntegrationFindings(t *testing.T) {
 	changed("other-name", "problem other-cluster", func(d *fleet.Document) { d.Report.Cluster = "good" })
 	changed("other-uid", "problem other-cluster", func(d *fleet.Document) { d.KubeSystemUID = "other" })
 	changed("newer", "unknown unreadable", func(d *fleet.Document) { d.Version = 2 })
-	changed("no-state", "unknown unreadable", func(d *fleet.Document) { d.Report.Backup.State = "" })
 	changed("repetitive", "unknown unreadable", func(d *fleet.Document) {
 		d.Report.Backup.Text = i18n.Text{Key: strings.Repeat("%[2]s", 100), Args: []string{strings.Repeat("x", 1000)}}
 	})
@@ -123,7 +123,7 @@ func TestIntegrationFindings(t *testing.T) {
 	want["twin"], want["broken"] = "unknown duplicate", "unknown invalid-config"
 
 	o := f.want(f.reader(), want)
-	worstFirst := slices.IsSortedFunc(o.Clusters, func(a, b fleet.Row) int { return b.State.Severity() - a.State.Severity() })
+	worstFirst := slices.IsSortedFunc(o.Clusters, func(a, b fleet.Row) int { return status.Severity(b.State) - status.Severity(a.State) })
 	if o.Safe || !worstFirst || o.Clusters[0].ID != "outage" {
 		t.Errorf("got %+v, want the outage and then the others by state", o)
 	}
@@ -218,8 +218,8 @@ func TestIntegrationHangingBucketDelaysOnlyItsRows(t *testing.T) {
 	f.Add(fleets.Healthy("z", 0), good)
 
 	o, err := fleet.NewReader(f.Dir, time.Second).Read(t.Context())
-	if err != nil || o.Count(status.Unknown) < hanging || requests.Load() > hanging/2 {
-		t.Errorf("got %d unknown rows after %d requests, %v; want most rows to fail without a request", o.Count(status.Unknown), requests.Load(), err)
+	if err != nil || o.Count(verdict.Unknown) < hanging || requests.Load() > hanging/2 {
+		t.Errorf("got %d unknown rows after %d requests, %v; want most rows to fail without a request", o.Count(verdict.Unknown), requests.Load(), err)
 	}
 
 	ctx, cancel := context.WithCancel(t.Context())
@@ -227,7 +227,7 @@ func TestIntegrationHangingBucketDelaysOnlyItsRows(t *testing.T) {
 	go func() { _, _ = r.Read(ctx); close(done) }()
 	defer func() { cancel(); <-done }()
 	for last := range wait.Attempts() {
-		if o := r.Overview(time.Now()); o.Count(status.OK) == 1 && o.Clusters[1].Pending() {
+		if o := r.Overview(time.Now()); o.Count(verdict.Passed) == 1 && o.Clusters[1].Pending() {
 			break
 		} else if last {
 			t.Fatal("the good row was not read while the others hung")
@@ -258,3 +258,6 @@ func TestIntegrationErrorsAreNotPublished(t *testing.T) {
 		t.Errorf("got %s, %v, want no error text", b, err)
 	}
 }
+
+// okState is the result of a check that has passed.
+var okState = status.Passed(verdict.Read("test", nil), i18n.Text{}).State

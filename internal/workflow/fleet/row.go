@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/workflow/status"
 )
 
@@ -18,10 +19,11 @@ type Overview struct {
 	Clusters []Row `json:"clusters"`
 }
 
-// Count returns the number of clusters that have been read and are in one of the states.
-func (o Overview) Count(states ...status.State) (n int) {
+// Count returns the number of clusters that have been read and have one of the outcomes. A published
+// status has no check that is not applicable.
+func (o Overview) Count(outcomes ...verdict.Outcome) (n int) {
 	for _, r := range o.Clusters {
-		if !r.Pending() && slices.Contains(states, r.State) {
+		if !r.Pending() && slices.Contains(outcomes, r.State.Outcome()) {
 			n++
 		}
 	}
@@ -31,7 +33,7 @@ func (o Overview) Count(states ...status.State) (n int) {
 // PartlyProtected returns the number of clusters that pass their checks, but may lose their backups with their nodes.
 func (o Overview) PartlyProtected() (n int) {
 	for _, r := range o.Clusters {
-		if r.State.Safe() && r.Status != nil && r.Status.PartlyProtected() {
+		if status.IsSafe(r.State) && r.Status != nil && r.Status.PartlyProtected() {
 			n++
 		}
 	}
@@ -99,8 +101,8 @@ func newRow(e Entry, s source, readings ...reading) Row {
 			r.Findings = append(r.Findings, one.Finding)
 		}
 	}
-	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return b.State.Severity() - a.State.Severity() })
-	if len(r.Findings) > 0 && r.Findings[0].State.Severity() > r.State.Severity() {
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return b.State.Compare(a.State) })
+	if len(r.Findings) > 0 && (r.Status == nil || r.Findings[0].State.Compare(r.State) > 0) {
 		r.State, r.Text = r.Findings[0].State, r.Findings[0].Text
 	}
 	return r
@@ -109,7 +111,7 @@ func newRow(e Entry, s source, readings ...reading) Row {
 // urgency orders rows by state. Within a state, an outage comes first, and then a cluster without a
 // current status, which may have one. Rows that have yet to be read come last.
 func (r Row) urgency() int {
-	n := 3 * r.State.Severity()
+	n := 3 * status.Severity(r.State)
 	switch {
 	case r.Pending():
 		return -1

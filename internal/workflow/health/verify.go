@@ -87,7 +87,7 @@ func failingChecks(v casefile.Verdict) map[string]casefile.Check {
 		if c.Subject != "" {
 			key += " " + c.Subject
 		}
-		if c.Result == casefile.Failed || c.Result == casefile.NotKnown {
+		if c.Blocks() {
 			out[key] = c
 		}
 	}

@@ -3,7 +3,6 @@ package protect
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"net/url"
 	"os"
@@ -62,10 +61,6 @@ func NeedsAccessKey(t cluster.VaultTarget) bool {
 var errNoAgentKey = i18n.WithHint(i18n.Errorf("no S3 credentials were named for the agents, and those of this shell are not copied to the nodes"),
 	"create a key for this bucket alone, and add ?profile=NAME or ?credentials=FILE to the target; or use a role with ?instanceRole=true")
 
-func credentialsFile(key s3.Key) []byte {
-	return fmt.Appendf(nil, "[%s]\naws_access_key_id = %s\naws_secret_access_key = %s\n", defaultProfile, key.ID, key.Secret)
-}
-
 // probeWithKey is probe for a bucket whose access key is not in a file yet.
 func (s *Setup) probeWithKey(ctx context.Context, t cluster.VaultTarget, old []cluster.VaultTarget, key s3.Key) error {
 	if key.ID == "" {
@@ -78,7 +73,7 @@ func (s *Setup) probeWithKey(ctx context.Context, t cluster.VaultTarget, old []c
 	defer remove()
 	bucket := *t.S3
 	t.S3, bucket.Credentials, bucket.Profile = &bucket, filepath.Join(dir, "credentials"), defaultProfile
-	if err := os.WriteFile(bucket.Credentials, credentialsFile(key), 0o600); err != nil {
+	if err := os.WriteFile(bucket.Credentials, key.File(), 0o600); err != nil {
 		return err
 	}
 	return s.probe(ctx, t, old)
@@ -111,7 +106,7 @@ func (s *Setup) gatherS3Key(t cluster.VaultTarget, key s3.Key) (err error) {
 	if err != nil {
 		return err
 	}
-	s.secrets[name] = credentialsFile(key)
+	s.secrets[name] = key.File()
 	s.AccessKeys = append(s.AccessKeys, i18n.Textf("…%s from %s, for %s", key.ID[max(0, len(key.ID)-4):], key.Origin, Location(t)))
 	if t.S3.Credentials == "" { // a recovery may run in a shell without today's environment
 		t.S3.Credentials, t.S3.Profile = s.addKey(name, s.secrets[name]), defaultProfile

@@ -57,7 +57,7 @@ func auditDrill(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (
 	defer v.Close()
 	last, err := drills.History(ctx, w.Progress, v, cfg.Cluster, 1)
 	for _, r := range last {
-		d.At, d.Failed = r.At, !r.Succeeded()
+		d.At, d.Failed = r.At, r.Failed()
 		for _, f := range r.Findings {
 			d.Findings = append(d.Findings, f.Text)
 		}

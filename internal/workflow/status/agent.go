@@ -9,16 +9,17 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/repair/agentdeploy"
 	"github.com/salvor-project/salvor/internal/workflow/protect"
 )
 
-// Agent describes the agent of a managed cluster.
+// Agent describes the agents, or the one agent of a managed cluster.
 type Agent struct{ Check }
 
 // checkAgent checks the agent that `salvor protect` has set up for a managed cluster, and returns nil
-// if there is none. On other clusters, the shipped log shows whether the agents run.
+// if there is none.
 func checkAgent(ctx context.Context, cfg cluster.Config, configPath string, lastBackup func() time.Time) *Agent {
 	if cfg.Managed == nil || cfg.Managed.Agent == "" || cfg.Backup == nil {
 		return nil
@@ -40,11 +41,11 @@ func checkDeployment(ctx context.Context, api cluster.Node) (Check, error) {
 	case err != nil:
 		return Check{}, err
 	case !exists:
-		return Check{Problem, i18n.Textf("its Deployment does not exist"), nextProtect}, nil
+		return problem(i18n.Textf("its Deployment does not exist"), nextProtect), nil
 	case !ready:
-		return Check{Problem, i18n.Textf("its pod is not ready"), "kubectl -n salvor describe pods"}, nil
+		return problem(i18n.Textf("its pod is not ready"), "kubectl -n salvor describe pods"), nil
 	}
-	return Check{OK, i18n.Textf("its pod is ready"), ""}, nil
+	return Passed(verdict.Read("API: the agent's Deployment", nil), i18n.Textf("its pod is ready")), nil
 }
 
 func checkLocalAgent(cfg cluster.Config, agentConfig string, lastBackup func() time.Time) Check {
@@ -53,20 +54,20 @@ func checkLocalAgent(cfg cluster.Config, agentConfig string, lastBackup func() t
 	stopped := i18n.Textf("not responding: scheduled backups and alerts need it")
 	switch {
 	case code == http.StatusOK:
-		return Check{OK, i18n.Textf("running on this machine"), ""}
+		return Passed(verdict.Read("agent: readiness", err), i18n.Textf("running on this machine"))
 	case code == http.StatusServiceUnavailable:
-		return Check{Remark, i18n.Textf("the first backup is not complete yet"), "salvor status"}
+		return remark(i18n.Textf("the first backup is not complete yet"), "salvor status")
 	case code == http.StatusInternalServerError:
-		return Check{Problem, i18n.ErrorText(err), nextProtect}
+		return problem(i18n.ErrorText(err), nextProtect)
 	// A manual agent may run elsewhere from a copy of its files, if backups continued after the setup.
 	case installed.IsZero(), cfg.Managed.Agent == cluster.AgentManual && lastBackup().Sub(installed) > backupGrace:
 		return unknownAgent(i18n.Textf("not found on this machine"))
 	case code != 0: // another process has its address
-		return Check{Problem, i18n.ErrorText(err), nextProtect}
+		return problem(i18n.ErrorText(err), nextProtect)
 	case cfg.Managed.Agent == cluster.AgentManual:
-		return Check{Problem, stopped, "salvor setup agent --config " + cmdline.QuoteShell(agentConfig)}
+		return problem(stopped, "salvor setup agent --config "+cmdline.QuoteShell(agentConfig))
 	}
-	return Check{Problem, stopped, "systemctl restart salvor-agent"}
+	return problem(stopped, "systemctl restart salvor-agent")
 }
 
 // installedAt returns when an agent's salvor.yaml was written. It returns the zero time if the file
@@ -84,5 +85,5 @@ func installedAt(agentConfig, clusterName string) time.Time {
 
 // unknownAgent is only a remark, because the backup check fails once a stopped agent misses a backup.
 func unknownAgent(why i18n.Text) Check {
-	return Check{Remark, i18n.Textf("unknown: %s", why), nextVault}
+	return remark(i18n.Textf("unknown: %s", why), nextVault)
 }

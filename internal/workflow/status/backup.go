@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -72,9 +73,9 @@ func checkBackup(in backupInput) Backup {
 		}
 	}
 	b.Missing = slices.DeleteFunc(slices.Clone(in.wanted), func(t string) bool { return slices.Contains(b.Copies, t) })
-	all := append(in.checkLacks(own), Check{OK, in.describeCopies(len(b.Copies)), ""})
+	all := append(in.checkLacks(own), Passed(ofCopies(b), in.describeCopies(len(b.Copies))))
 	if len(b.Missing) > 0 {
-		all = append(all, Check{Problem, i18n.Textf("no copy on %s", strings.Join(b.Missing, ", ")), "salvor vault complete"})
+		all = append(all, problem(i18n.Textf("no copy on %s", strings.Join(b.Missing, ", ")), "salvor vault complete"))
 	}
 	if len(in.down) > 0 {
 		all = append(all, unknownOn(in.down))
@@ -84,6 +85,14 @@ func checkBackup(in backupInput) Backup {
 	b.Check = worst(slices.Concat(all, in.checkDamage(), checkContents(in.proven.Manifest))...)
 	b.Text = i18n.Textf("proven, %s old; %s", i18n.Ago(own.Proven.Age), b.Text)
 	return b
+}
+
+// ofCopies returns the evidence that targets have the proven backup.
+func ofCopies(b Backup) (e verdict.Evidence) {
+	for _, target := range b.Copies {
+		e = append(e, verdict.Read(target+": proven backup "+b.ID, nil)...)
+	}
+	return e
 }
 
 func (in backupInput) describeCopies(n int) i18n.Text {
@@ -103,19 +112,19 @@ func (in backupInput) whyUnproven(own retention.Status) Check {
 	case len(in.down) > 0:
 		return unknownOn(in.down)
 	case own.Newest.Backup != "":
-		return Check{Problem, i18n.Textf("none is proven; the newest is %s old", i18n.Ago(own.Newest.Age)), "salvor vault prove"}
+		return problem(i18n.Textf("none is proven; the newest is %s old", i18n.Ago(own.Newest.Age)), "salvor vault prove")
 	case sameName.Cluster.KubeSystemUID != "":
-		return Check{Problem, i18n.Textf("the backups are of another cluster than the running one"), nextDiagnose}
+		return problem(i18n.Textf("the backups are of another cluster than the running one"), nextDiagnose)
 	case sameName.Newest.Backup != "": // without Kubernetes, every restore changes the identity
-		return Check{Problem, i18n.Textf("the backups are of another cluster than the running one"), nextBackup}
+		return problem(i18n.Textf("the backups are of another cluster than the running one"), nextBackup)
 	case len(damage) > 0:
 		return damage[0]
 	}
-	return Check{Problem, i18n.Textf("the vault has no backup of this cluster"), nextBackup}
+	return problem(i18n.Textf("the vault has no backup of this cluster"), nextBackup)
 }
 
 func membersDiffer(n catalog.Note) Check {
-	return Check{Problem, i18n.Textf("the data of %s differed; repair, then back up", n.Args["members"]), nextDiagnose + " --hash"}
+	return problem(i18n.Textf("the data of %s differed; repair, then back up", n.Args["members"]), nextDiagnose+" --hash")
 }
 
 // checkLacks judges the age, the identity and the last proof of the newest backups.
@@ -131,15 +140,15 @@ func (in backupInput) checkLacks(own retention.Status) (all []Check) {
 		case code == retention.LackFresh && own.Newest.Age <= overdue:
 		case code == retention.LackClock && own.Newest.Created.Sub(in.status.At) < time.Minute: // taken during the listing
 		case code == retention.LackFresh:
-			all = append(all, Check{Problem, i18n.Textf("a backup is overdue (RPO %s)", i18n.Ago(rpo)), nextBackup})
+			all = append(all, problem(i18n.Textf("a backup is overdue (RPO %s)", i18n.Ago(rpo)), nextBackup))
 		case code == retention.LackProofFresh:
-			all = append(all, Check{Problem, i18n.Textf("a test restore is overdue"), "salvor vault prove"})
+			all = append(all, problem(i18n.Textf("a test restore is overdue"), "salvor vault prove"))
 		case code == retention.LackAgreement:
 			all = append(all, membersDiffer(n))
 		case code == retention.LackProof:
-			all = append(all, Check{Problem, i18n.Textf("the newest failed its test restore"), nextVault})
+			all = append(all, problem(i18n.Textf("the newest failed its test restore"), nextVault))
 		default:
-			all = append(all, Check{Problem, backup.NoteText(n), nextVault})
+			all = append(all, problem(backup.NoteText(n), nextVault))
 		}
 	}
 	return all
@@ -155,11 +164,11 @@ func (in backupInput) checkObjectives(own retention.Status) (all []Check) {
 		switch code := retention.Code(n.Code); {
 		case code == retention.LackOffline && own.LastOffline.Backup != "": // offline copies have their own age limit
 		case required[code] != nil:
-			all = append(all, Check{Problem, backup.NoteText(n), nextVault})
+			all = append(all, problem(backup.NoteText(n), nextVault))
 		case in.cfg.Vault.OnlyReads():
-			all = append(all, Check{Remark, in.describeCopies(len(own.Proven.Copies)), nextConfig})
+			all = append(all, remark(in.describeCopies(len(own.Proven.Copies)), nextConfig))
 		default:
-			all = append(all, Check{Remark, i18n.Plural(len(own.Proven.Copies), "%d copy, short of the 3-2-1 rule", "%d copies, short of the 3-2-1 rule"), nextVault})
+			all = append(all, remark(i18n.Plural(len(own.Proven.Copies), "%d copy, short of the 3-2-1 rule", "%d copies, short of the 3-2-1 rule"), nextVault))
 		}
 	}
 	return all
@@ -169,7 +178,7 @@ func (in backupInput) checkObjectives(own retention.Status) (all []Check) {
 func (in backupInput) checkDamage() (all []Check) {
 	for _, p := range in.status.Problems {
 		if p.Code != vault.TargetDown && p.Code != vault.KeysFromVault && p.Code != vault.Leftover {
-			all = append(all, Check{Problem, backup.ProblemText(p), nextVault})
+			all = append(all, problem(backup.ProblemText(p), nextVault))
 		}
 	}
 	return all
@@ -182,7 +191,7 @@ func checkContents(m catalog.Manifest) (all []Check) {
 		if n.Code == bundle.MissingEncryption || n.Code == bundle.WrongEncryption || n.Code == catalog.ResourceUnread {
 			state = Problem
 		}
-		all = append(all, Check{state, backup.NoteText(n), "salvor cluster audit"})
+		all = append(all, Check{State: state, Text: backup.NoteText(n), Next: "salvor cluster audit"})
 	}
 	return all
 }

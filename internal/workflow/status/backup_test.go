@@ -6,6 +6,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -34,11 +36,11 @@ func TestStatusOfBackups(t *testing.T) {
 		state   State
 		text    string
 	}{
-		"fresh":               {fresh, nil, OK, "proven, 5m old; 2 copies"},
-		"next is being taken": {entries{taken(70, passed, "a", "b")}, nil, OK, "1h10m"},
-		"next is uploading":   {entries{taken(1, nil, "a"), taken(61, passed, "a", "b")}, nil, OK, "2 copies"},
+		"fresh":               {fresh, nil, okState, "proven, 5m old; 2 copies"},
+		"next is being taken": {entries{taken(70, passed, "a", "b")}, nil, okState, "1h10m"},
+		"next is uploading":   {entries{taken(1, nil, "a"), taken(61, passed, "a", "b")}, nil, okState, "2 copies"},
 		"overdue":             {entries{taken(80, passed, "a", "b")}, nil, Problem, "backup is overdue"},
-		"jitter":              {entries{taken(80, passed, "a", "b")}, func(in *backupInput) { in.cfg.Backup = &cluster.Backup{Jitter: cluster.Span(10 * time.Minute)} }, OK, "1h20m"},
+		"jitter":              {entries{taken(80, passed, "a", "b")}, func(in *backupInput) { in.cfg.Backup = &cluster.Backup{Jitter: cluster.Span(10 * time.Minute)} }, okState, "1h20m"},
 		"old proof":           {entries{taken(1, nil, "a"), taken(5000, passed, "a", "b")}, nil, Problem, "restore is overdue"},
 		"failed proof":        {entries{taken(1, failed, "a"), fresh[0]}, nil, Problem, "failed"},
 		"members differed":    {entries{differed, fresh[0]}, nil, Problem, "data of m2 differed"},
@@ -50,7 +52,7 @@ func TestStatusOfBackups(t *testing.T) {
 		"target down":         {fresh, func(in *backupInput) { in.down = []string{"c"} }, Unknown, "5m old; unknown on c"},
 		"other cluster":       {fresh, func(in *backupInput) { in.running.KubeSystemUID = "b" }, Problem, "another cluster"},
 		"other name":          {fresh, func(in *backupInput) { in.running.Name = "test" }, Problem, "no backup"},
-		"restored":            {fresh, func(in *backupInput) { in.running.ID = "2" }, OK, "5m"},
+		"restored":            {fresh, func(in *backupInput) { in.running.ID = "2" }, okState, "5m"},
 		"default objectives":  {fresh, func(in *backupInput) { in.cfg.Vault.Objectives = cluster.VaultObjectives{} }, Remark, "3-2-1"},
 		"generated settings":  {fresh, func(in *backupInput) { in.cfg.Vault = &cluster.Vault{} }, Remark, "at least 2 copies; salvor.yaml may lack"},
 		"own objectives":      {fresh, func(in *backupInput) { in.cfg.Vault.Objectives.Copies = &three }, Problem, "required: 3"},
@@ -71,3 +73,6 @@ func TestStatusOfBackups(t *testing.T) {
 		})
 	}
 }
+
+// okState is the result of a check that has passed.
+var okState = Passed(verdict.Read("test", nil), i18n.Text{}).State

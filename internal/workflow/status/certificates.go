@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/certs"
@@ -30,7 +31,7 @@ func readCertificates(ctx context.Context, fleet *rpc.Fleet, facts cluster.Facts
 }
 
 func checkCertificates(hosts []certs.HostReport) Certificates {
-	first := Certificates{Check: Check{OK, i18n.Textf("no certificates are in use"), ""}}
+	first := Certificates{Check: notApplicable(i18n.Textf("no certificates are in use"))}
 	var concerns []Check
 	var unread []string
 	for _, h := range hosts {
@@ -45,7 +46,7 @@ func checkCertificates(hosts []certs.HostReport) Certificates {
 			if first.Expires.IsZero() || c.NotAfter.Before(first.Expires) {
 				first = Certificates{check, c.NotAfter, h.Host, c.Source}
 			}
-			if check.State != OK {
+			if !check.State.Passed() {
 				concerns = append(concerns, check)
 			}
 		}
@@ -55,7 +56,10 @@ func checkCertificates(hosts []certs.HostReport) Certificates {
 		if !first.Expires.IsZero() {
 			text = i18n.Join([]i18n.Text{text, first.Text}, "; ")
 		}
-		concerns = append(concerns, Check{Unknown, text, "salvor cluster certs"})
+		concerns = append(concerns, Check{State: Unknown, Text: text, Next: "salvor cluster certs"})
+	}
+	if first.State.Passed() && len(unread) == 0 {
+		first.Check = Passed(certs.Evidence(hosts), first.Text)
 	}
 	first.Check = worst(append([]Check{first.Check}, concerns...)...)
 	return first
@@ -86,13 +90,13 @@ func checkExpiry(h certs.HostReport, c cluster.Certificate) Check {
 	}
 	switch state := h.State(c, 0); {
 	case state == pki.Expired:
-		return Check{Problem, i18n.Textf("expired %s ago (%s on %s)", i18n.Ago(-left), name, h.Host), renew}
+		return problem(i18n.Textf("expired %s ago (%s on %s)", i18n.Ago(-left), name, h.Host), renew)
 	case state == pki.NotYetValid:
-		return Check{Problem, i18n.Textf("not valid yet (%s on %s)", name, h.Host), "salvor cluster certs"}
+		return problem(i18n.Textf("not valid yet (%s on %s)", name, h.Host), "salvor cluster certs")
 	case urgency == cluster.Imminent:
-		return Check{Problem, expires, renew}
+		return problem(expires, renew)
 	case urgency >= cluster.Due:
-		return Check{Remark, expires, renew}
+		return remark(expires, renew)
 	}
-	return Check{OK, expires, ""}
+	return Passed(verdict.Read(h.Host+": "+c.Source, nil), expires)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup/drill"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 )
 
 // drillInterval expects a drill every quarter with about a week of slack, as the audit does.
@@ -37,15 +38,17 @@ func checkDrill(last cluster.Known[drill.Record], down []string, now time.Time) 
 	case r.At.IsZero() && len(down) > 0:
 		d.Check = unknownOn(down)
 	case r.At.IsZero():
-		d.Check = Check{Remark, i18n.Textf("none yet"), nextDrill}
+		d.Check = remark(i18n.Textf("none yet"), nextDrill)
+	case r.Failed():
+		d.Check = problem(i18n.Textf("failed %s ago", ago), history)
 	case !r.Succeeded():
-		d.Check = Check{Problem, i18n.Textf("failed %s ago", ago), history}
+		d.Check = unknown(i18n.Textf("the last one tested nothing"), nextDrill)
 	case len(r.Findings) > 0:
-		d.Check = Check{Remark, i18n.Textf("%s ago: %s", ago, r.Findings[0].Text), history}
+		d.Check = remark(i18n.Textf("%s ago: %s", ago, r.Findings[0].Text), history)
 	case now.Sub(r.At) > drillInterval:
-		d.Check = Check{Remark, i18n.Textf("passed %s ago; the next one is due", ago), nextDrill}
+		d.Check = remark(i18n.Textf("passed %s ago; the next one is due", ago), nextDrill)
 	default:
-		d.Check = Check{OK, i18n.Textf("passed %s ago", ago), ""}
+		d.Check = Passed(verdict.Observed("vault: last drill", last), i18n.Textf("passed %s ago", ago))
 	}
 	return d
 }

@@ -35,13 +35,19 @@ func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, confi
 	readVault := sync.OnceFunc(func() { r.Backup, key, r.Log, r.Drill = checkVault(timed, cfg, budget, observed) })
 	lastBackup := func() time.Time { readVault(); return r.Backup.Created }
 	var wg sync.WaitGroup
-	wg.Go(func() { r.Agent = checkAgent(timed, cfg, configPath, lastBackup) })
+	wg.Go(func() {
+		if cfg.Managed != nil {
+			r.Agent = checkAgent(timed, cfg, configPath, lastBackup)
+		} else {
+			r.Agent = checkAgents(readAgents(timed, fleet, observed().Facts), w.Version)
+		}
+	})
 	wg.Go(func() { r.Certificates = checkCertificates(readCertificates(timed, fleet, observed().Facts)) })
 	wg.Go(func() { r.Quarantine = checkQuarantine(readQuarantine(timed, fleet, observed())) })
 	wg.Go(readVault)
 	places := readPlacements(timed, fleet, cfg, observed().Facts)
 	wg.Wait()
-	r.Health = checkHealth(observed().Diagnosis)
+	r.Health = checkHealth(observed())
 	r.Health.Upgrade = observed().Diagnosis.Upgrade // the agents do not publish it, because it lists every node
 	r.Survival = checkSurvival(cfg, observed().Diagnosis.Members, r.Backup, key, places)
 	r.adaptToManaged(cfg, observed().Facts)
@@ -51,7 +57,7 @@ func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, confi
 
 func (r *Report) adaptToManaged(cfg cluster.Config, facts cluster.Facts) {
 	if r.Managed = cfg.Managed != nil; r.Managed {
-		r.Log.Check = Check{OK, i18n.Textf("not applicable: the provider owns the control plane"), ""}
+		r.Log.Check = notApplicable(i18n.Textf("not applicable: the provider owns the control plane"))
 		r.Certificates.Check = r.Log.Check
 		r.Health.Check = worst(r.Health.Check, checkManagedNodes(facts))
 		r.Drill.Check = withDrillPrograms(r.Drill.Check, cfg)

@@ -13,7 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-func checkHealth(d diagnose.Diagnosis) Health {
+func checkHealth(o workflow.Observation) Health {
+	d := o.Diagnosis
 	h := Health{Level: d.Level, Scenario: d.Scenario}
 	d.Unjudged = slices.DeleteFunc(slices.Clone(d.Unjudged), func(u rules.Unjudged) bool { return u.Unavailable })
 	// Backups and expiry have their own checks.
@@ -23,28 +24,28 @@ func checkHealth(d diagnose.Diagnosis) Health {
 	critical := slices.IndexFunc(alarms, func(f rules.Finding) bool { return f.Severity == rules.Critical })
 	switch {
 	case d.Continues():
-		h.Check = Check{Problem, d.Summary, d.Next}
+		h.Check = problem(d.Summary, d.Next)
 	case d.Scenario == diagnose.Unreachable:
 		h.Check = unknown(d.Summary, nextDiagnose)
 	case d.Scenario != diagnose.Healthy:
-		h.Check = Check{Problem, d.Summary, nextDiagnose}
+		h.Check = problem(d.Summary, nextDiagnose)
 		// A command that chooses a source or an address needs the reasons in the full diagnosis.
 		if d.Step.Salvor.Is(diagnose.VerbRecover, diagnose.VerbResume) {
 			h.Next = d.Next
 		}
 	case critical >= 0:
-		h.Check = Check{Problem, alarms[critical].Text, nextDiagnose}
+		h.Check = problem(alarms[critical].Text, nextDiagnose)
 	case len(d.Unknown) > 0:
 		h.Check = unknown(d.Unknown[0], nextDiagnose)
 	case len(alarms) > 0:
-		h.Check = Check{Remark, alarms[0].Text, nextDiagnose}
+		h.Check = remark(alarms[0].Text, nextDiagnose)
 	case len(d.Members) == 0: // a managed cluster
-		h.Check = Check{OK, d.Summary, ""}
+		h.Check = Passed(diagnose.HealthEvidence(o.Facts), d.Summary)
 	case d.Unread() > 0:
 		u := d.Unjudged[slices.IndexFunc(d.Unjudged, func(u rules.Unjudged) bool { return !u.Skipped })]
-		h.Check = Check{Remark, i18n.Textf("etcd is serving; unknown on %s: %s", u.Subject, u.Explain()), nextDiagnose + " --verbose"}
+		h.Check = remark(i18n.Textf("etcd is serving; unknown on %s: %s", u.Subject, u.Explain()), nextDiagnose+" --verbose")
 	default:
-		h.Check = Check{OK, i18n.Plural(len(d.Members), "%d etcd member is serving", "all %d etcd members are serving"), ""}
+		h.Check = Passed(diagnose.HealthEvidence(o.Facts), i18n.Plural(len(d.Members), "%d etcd member is serving", "all %d etcd members are serving"))
 	}
 	return h
 }
@@ -55,9 +56,9 @@ func checkManagedNodes(f cluster.Facts) Check {
 	h, _ := f.Host(cluster.ManagedHost)
 	nodes := h.Node.Objects.Value.Nodes
 	if nodes.OK && !slices.ContainsFunc(nodes.Value, func(n cluster.NodeState) bool { return n.Ready }) {
-		return Check{Problem, i18n.Textf("no node is ready: check the provider's node groups"), diagnose.Command{Verb: diagnose.VerbNodes}.String()}
+		return problem(i18n.Textf("no node is ready: check the provider's node groups"), diagnose.Command{Verb: diagnose.VerbNodes}.String())
 	}
-	return Check{State: OK}
+	return notApplicable(i18n.Text{})
 }
 
 // liveMember returns the most advanced member that responded. Members of the etcd cluster that the

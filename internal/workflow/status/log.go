@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -53,12 +54,12 @@ func readLog(ctx context.Context, v *backup.Vault, name string, live cluster.Kno
 func checkConfiguredLog(ctx context.Context, v *backup.Vault, cfg cluster.Config, observed func() workflow.Observation, timeout time.Duration, down []string) Log {
 	configured := cfg.Vault.Log.Every > 0
 	if !configured && !cfg.Vault.OnlyReads() {
-		return Log{Check: Check{Remark, i18n.Textf("off: a restore loses the writes since the last backup"), nextProtect}}
+		return Log{Check: remark(i18n.Textf("off: a restore loses the writes since the last backup"), nextProtect)}
 	}
 	live := liveMember(observed())
 	targets := readLog(ctx, v, cfg.Cluster, live, timeout)
 	if !configured && targets.OK && len(down) == 0 && !slices.ContainsFunc(targets.Value, func(s raftlog.Status) bool { return s.Last > 0 }) {
-		return Log{Check: Check{Remark, i18n.Textf("none on the targets in salvor.yaml"), nextConfig}}
+		return Log{Check: remark(i18n.Textf("none on the targets in salvor.yaml"), nextConfig)}
 	}
 	return checkLog(targets, live.OK, down)
 }
@@ -81,7 +82,7 @@ func checkLog(targets cluster.Known[[]raftlog.Status], live bool, down []string)
 		all = append(all, c)
 	}
 	if len(all) == 0 {
-		return Log{Check: Check{Problem, i18n.Textf("no target receives the log"), nextVault}}
+		return Log{Check: problem(i18n.Textf("no target receives the log"), nextVault)}
 	}
 	return Log{worst(all...), targets.Value}
 }
@@ -101,13 +102,13 @@ func checkTargetLog(s raftlog.Status, live bool) Check {
 	lag := i18n.Ago(time.Duration(s.BehindSeconds * float64(time.Second)))
 	switch {
 	case s.State == raftlog.Gapped || s.State == raftlog.Unreadable:
-		return Check{Problem, i18n.Textf("cannot be replayed from %s", s.Target), nextVault}
+		return problem(i18n.Textf("cannot be replayed from %s", s.Target), nextVault)
 	case s.State == raftlog.Stopped && s.BehindSeconds == 0:
-		return Check{Problem, i18n.Textf("not being shipped to %s", s.Target), nextVault}
+		return problem(i18n.Textf("not being shipped to %s", s.Target), nextVault)
 	case !live:
-		return Check{Unknown, i18n.Textf("lag unknown; the last entry on %s is %s old", s.Target, lag), nextVault}
+		return Check{State: Unknown, Text: i18n.Textf("lag unknown; the last entry on %s is %s old", s.Target, lag), Next: nextVault}
 	case s.State != raftlog.UpToDate:
-		return Check{Problem, i18n.Textf("%s behind on %s", lag, s.Target), nextVault}
+		return problem(i18n.Textf("%s behind on %s", lag, s.Target), nextVault)
 	}
-	return Check{OK, i18n.Textf("current, %s behind", lag), ""}
+	return Passed(verdict.Read(s.Target+": shipped log", nil), i18n.Textf("current, %s behind", lag))
 }

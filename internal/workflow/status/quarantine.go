@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -52,11 +53,11 @@ func checkQuarantine(waves cluster.Known[[]string]) Quarantine {
 	case waves.Why != "":
 		q.Check = unknown(waves.Explain(), next)
 	case !waves.OK:
-		q.Check = Check{OK, i18n.Textf("not applicable: no API server is configured"), ""}
+		q.Check = notApplicable(i18n.Textf("not applicable: no API server is configured"))
 	case len(q.Waves) > 0:
-		q.Check = Check{Problem, i18n.Textf("still suspended: %s", strings.Join(q.Waves, ", ")), next}
+		q.Check = problem(i18n.Textf("still suspended: %s", strings.Join(q.Waves, ", ")), next)
 	default:
-		q.Check = Check{OK, i18n.Textf("none"), ""}
+		q.Check = Passed(verdict.Observed("API: quarantine", waves), i18n.Textf("none"))
 	}
 	return q
 }

@@ -11,36 +11,6 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// State is the result of one check.
-type State string
-
-// The states of a check.
-const (
-	// OK means that the check passed, or does not apply to this cluster.
-	OK State = "ok"
-	// Remark means that something deserves attention, but does not make the cluster unsafe.
-	Remark State = "remark"
-	// Unknown means that something could not be read. The cluster does not count as safe.
-	Unknown State = "unknown"
-	// Problem means that the cluster is not safe.
-	Problem State = "problem"
-)
-
-// Safe reports whether a cluster in this state counts as safe.
-func (s State) Safe() bool { return s == OK || s == Remark }
-
-// Severity ranks the states from 0 (OK) to 3 (Problem). It is -1 for an invalid state.
-func (s State) Severity() int { return slices.Index([]State{OK, Remark, Unknown, Problem}, s) }
-
-// Check is what all checks have in common.
-type Check struct {
-	State State `json:"state"`
-	// Text describes the result. If there are several problems, it names the most serious one.
-	Text i18n.Text `json:"text"`
-	// Next is the command that fixes or explains the result. It is absent if there is nothing to do.
-	Next string `json:"next,omitempty"`
-}
-
 // Report says whether one cluster is healthy and could be recovered.
 type Report struct {
 	// Cluster is the name in salvor.yaml.
@@ -64,7 +34,7 @@ type Report struct {
 	Quarantine   Quarantine   `json:"quarantine"`
 	// Survival is absent without a proven backup, and in the status that an older agent publishes.
 	Survival *Survival `json:"survival,omitempty"`
-	// Agent is present only for a managed cluster that `salvor protect` has set up.
+	// Agent is absent unless `salvor protect` has set up agents. Only the agent of a managed cluster publishes it.
 	Agent *Agent `json:"agent,omitempty"`
 }
 
@@ -153,32 +123,31 @@ func (r *Report) Checks() []NamedCheck {
 		all = slices.Insert(all, 3, NamedCheck{&r.Survival.Check, "survival", i18n.Textf("Survives")})
 	}
 	if r.Agent != nil {
-		all = slices.Insert(all, 1, NamedCheck{&r.Agent.Check, "agent", i18n.Textf("Agent")})
+		all = slices.Insert(all, 1, NamedCheck{&r.Agent.Check, "agent", r.AgentLabel()})
 	}
 	return all
 }
 
+// AgentLabel names the check of the agents. A managed cluster has only one.
+func (r *Report) AgentLabel() i18n.Text {
+	if r.Managed {
+		return i18n.Textf("Agent")
+	}
+	return i18n.Textf("Agents")
+}
+
 // Worst returns the most urgent of the most serious checks.
 func (r *Report) Worst() NamedCheck {
-	return slices.MaxFunc(r.Checks(), func(a, b NamedCheck) int { return a.State.Severity() - b.State.Severity() })
+	return slices.MaxFunc(r.Checks(), func(a, b NamedCheck) int { return a.State.Compare(b.State) })
 }
 
 // conclude derives the overall result from the checks.
 func (r *Report) conclude() {
 	c := r.Worst()
-	r.State, r.Next, r.Safe = c.State, c.Next, c.State.Safe()
+	r.State, r.Next, r.Safe = c.State, c.Next, IsSafe(c.State)
 	if r.Health.Level.Availability == diagnose.TUnknown {
 		r.Next = r.Health.Next // the other commands need the hosts too
 	}
-}
-
-// worst returns the first of the most serious checks.
-func worst(all ...Check) Check {
-	return slices.MaxFunc(all, func(a, b Check) int { return a.State.Severity() - b.State.Severity() })
-}
-
-func unknown(why i18n.Text, next string) Check {
-	return Check{Unknown, i18n.Textf("unknown: %s", why), next}
 }
 
 // age formats the time since t, which another host's clock may have put in the future.

@@ -60,12 +60,12 @@ func (p *Reporter) Report(ctx context.Context, v AgentView) (r Report, checked t
 		p.slow, p.scenario, p.newestBackup = p.checkSlow(ctx, v), v.Diagnosis.Scenario, v.NewestBackup
 	}
 	r = p.slow
-	r.At, r.Health = v.Facts.At.UTC(), checkHealth(v.Diagnosis)
+	r.At, r.Health = v.Facts.At.UTC(), checkHealth(v.Observation)
 	if v.Log != nil {
 		r.Log = checkLog(cluster.Is(withUnshippedStopped(v.Log)), liveMember(v.Observation).OK, nil)
 	}
 	if p.Config.Managed != nil && v.BackupsFail {
-		r.Agent = &Agent{Check{Problem, i18n.Textf("backups are failing: see the agent's log"), nextProtect}}
+		r.Agent = &Agent{problem(i18n.Textf("backups are failing: see the agent's log"), nextProtect)}
 	}
 	r.adaptToManaged(p.Config, v.Facts)
 	r.conclude()
@@ -75,7 +75,7 @@ func (p *Reporter) Report(ctx context.Context, v AgentView) (r Report, checked t
 func (p *Reporter) isDue(v AgentView) bool {
 	rounds := time.Duration(slowRounds)
 	keyAwaited := p.slow.Survival != nil && p.slow.Survival.State == Unknown // `protect` records the key after the first backup
-	if s := p.slow; !worst(s.Backup.Check, s.Certificates.Check, s.Quarantine.Check, s.Log.Check).State.Safe() || s.Drill.State == Unknown || keyAwaited {
+	if s := p.slow; !IsSafe(worst(s.Backup.Check, s.Certificates.Check, s.Quarantine.Check, s.Log.Check).State) || s.Drill.State == Unknown || keyAwaited {
 		rounds = retryRounds
 	}
 	expired := time.Since(p.slow.At) > min(rounds*time.Duration(p.Config.Watch.Every), maxReuse)

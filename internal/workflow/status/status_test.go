@@ -17,14 +17,14 @@ import (
 
 func want(t *testing.T, got Check, state State, text string) {
 	t.Helper()
-	if got.State != state || !strings.Contains(got.Text.String(), text) || (got.Next == "") != (state == OK) {
+	if got.State != state || !strings.Contains(got.Text.String(), text) || (got.Next == "") != (state == okState) {
 		t.Errorf("got %s %q with next command %q, want %s %q", got.State, got.Text, got.Next, state, text)
 	}
 }
 
 func TestStatusOfHealth(t *testing.T) {
 	facts := stories.HealthyControlPlane().Facts
-	want(t, checkHealth(diagnose.Diagnose(facts)).Check, OK, "all 3")
+	want(t, checkHealth(observed(facts)).Check, okState, "all 3")
 	facts.Hosts, facts.Config.Hosts = facts.Hosts[1:], facts.Config.Hosts[1:]
 	broken := map[string]cluster.Facts{"member without an agent": facts}
 	for name, s := range stories.All() {
@@ -33,7 +33,7 @@ func TestStatusOfHealth(t *testing.T) {
 		}
 	}
 	for name, facts := range broken {
-		r := Report{Health: checkHealth(diagnose.Diagnose(facts)), Drill: Drill{Check: Check{State: Remark}}}
+		r := Report{Health: checkHealth(observed(facts)), Drill: Drill{Check: Check{State: Remark}}}
 		if r.conclude(); r.Safe || r.Next == "" {
 			t.Errorf("%s: got %+v, want an unsafe cluster and a command", name, r.Health)
 		}
@@ -47,7 +47,7 @@ func TestStatusOfCertificates(t *testing.T) {
 		return certs.HostReport{Host: "h", List: &certs.List{At: now, Certificates: []certs.Certificate{{Certificate: c}}}}
 	}
 	of := func(hosts ...certs.HostReport) Check { return checkCertificates(hosts).Check }
-	want(t, of(host(-9, 300), host(-9, 90), certs.HostReport{Gone: true}), OK, "in 90d (a.crt on h)")
+	want(t, of(host(-9, 300), host(-9, 90), certs.HostReport{Gone: true}), okState, "in 90d (a.crt on h)")
 	want(t, of(host(-9, 20)), Remark, "20d")
 	want(t, of(host(-9, 3)), Problem, "3d")
 	want(t, of(host(-9, 3), host(-9, -3)), Problem, "expired 3d ago")
@@ -59,7 +59,7 @@ func TestStatusOfLog(t *testing.T) {
 	with := func(state raftlog.State, lag float64) cluster.Known[[]raftlog.Status] {
 		return cluster.Is([]raftlog.Status{{Target: "a", State: raftlog.UpToDate}, {Target: "b", State: state, BehindSeconds: lag}})
 	}
-	want(t, checkLog(with(raftlog.UpToDate, 2), true, nil).Check, OK, "2s behind")
+	want(t, checkLog(with(raftlog.UpToDate, 2), true, nil).Check, okState, "2s behind")
 	want(t, checkLog(with(raftlog.UpToDate, 2), true, []string{"c"}).Check, Unknown, "2s behind; unknown on c")
 	want(t, checkLog(with(raftlog.UpToDate, 2), false, nil).Check, Unknown, "2s old")
 	want(t, checkLog(with(raftlog.Behind, 40), true, nil).Check, Problem, "40s behind on b")
@@ -72,13 +72,14 @@ func TestStatusOfDrill(t *testing.T) {
 	of := func(r drill.Record, down ...string) Check { return checkDrill(cluster.Is(r), down, now).Check }
 	want(t, of(drill.Record{}), Remark, "none yet")
 	want(t, of(drill.Record{}, "a"), Unknown, "on a")
-	want(t, of(drill.Record{At: now}), OK, "passed")
-	want(t, of(drill.Record{At: now.AddDate(-1, 0, 0)}), Remark, "due")
+	want(t, of(drill.Record{At: now, Phases: []drill.Phase{{Name: "etcd"}}}), okState, "passed")
+	want(t, of(drill.Record{At: now.AddDate(-1, 0, 0), Phases: []drill.Phase{{Name: "etcd"}}}), Remark, "due")
+	want(t, of(drill.Record{At: now}), Unknown, "tested nothing")
 	want(t, of(drill.Record{At: now, Phases: []drill.Phase{{Error: "x"}}}), Problem, "failed")
 }
 
 func TestStatusOfQuarantine(t *testing.T) {
-	want(t, checkQuarantine(cluster.Is([]string{})).Check, OK, "none")
+	want(t, checkQuarantine(cluster.Is([]string{})).Check, okState, "none")
 	want(t, checkQuarantine(cluster.Is([]string{"jobs"})).Check, Problem, "jobs")
 }
 
@@ -96,9 +97,9 @@ func TestUnavailableDetailIsNoRemark(t *testing.T) {
 	facts := stories.HealthyControlPlane().Facts
 	kernel := &facts.Hosts[0].Node.Kernel
 	*kernel = cluster.Known[[]cluster.LogMatch]{Why: "no log"}
-	want(t, checkHealth(diagnose.Diagnose(facts)).Check, Remark, "unknown on hm1: no log")
+	want(t, checkHealth(observed(facts)).Check, Remark, "unknown on hm1: no log")
 	kernel.Reason = cluster.ReasonUnavailable
-	want(t, checkHealth(diagnose.Diagnose(facts)).Check, OK, "all 3")
+	want(t, checkHealth(observed(facts)).Check, okState, "all 3")
 }
 
 func TestExpiringCAGetsItsOwnAdvice(t *testing.T) {
@@ -110,7 +111,7 @@ func TestExpiringCAGetsItsOwnAdvice(t *testing.T) {
 		state State
 		next  string
 	}{
-		{"/pki/ca.crt", 400, OK, ""},
+		{"/pki/ca.crt", 400, okState, ""},
 		{"/pki/ca.crt", 60, Remark, "rotate-ca prepare"},
 		{"/pki/etcd/ca.crt", 3, Problem, "explain ca-expired"},
 		{"/pki/ca.crt", -1, Problem, "new-ca"},

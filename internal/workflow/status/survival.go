@@ -31,9 +31,12 @@ func (a Answer) or(b Answer) Answer {
 	return b
 }
 
-// state returns the state of a check that requires the answer yes.
+// state returns the state of a check that requires the answer yes, and has got another.
 func (a Answer) state() State {
-	return cmp.Or(map[Answer]State{Yes: OK, No: Problem}[a], Unknown)
+	if a == No {
+		return Problem
+	}
+	return Unknown
 }
 
 // Survival says after which losses the cluster could be recovered. The check fails unless that is so
@@ -94,7 +97,7 @@ func checkSurvival(cfg cluster.Config, members []diagnose.MemberState, b Backup,
 	if len(machines) > 1 {
 		s.OneNode = Yes
 	}
-	s.Check = s.summarize()
+	s.Check = s.summarize(b)
 	if cfg.Vault.OnlyReads() && s.AllNodes != Yes {
 		s.Next = nextConfig
 	}
@@ -106,6 +109,9 @@ func checkSurvival(cfg cluster.Config, members []diagnose.MemberState, b Backup,
 	} else if wanted := s.answerFor(s.Wanted); wanted != Yes {
 		s.State = wanted.state()
 	}
+	if !s.State.Passed() {
+		s.Facts = nil
+	}
 	return s
 }
 
@@ -114,14 +120,14 @@ func (s *Survival) addKey(key backup.KeyState) {
 	const next = "salvor vault key check --identity KEY"
 	switch key {
 	case backup.KeyOutside:
-		s.Key = Yes
+		s.Key, s.Facts = Yes, append(s.Facts, "recovery key")
 	case backup.KeyLost:
 		s.Key, s.AllNodes = No, No
 		s.Text, s.Next = i18n.Textf("the recovery key is missing or wrong, and no copy was tested"), next
 	default:
 		if s.Key = NotKnown; s.AllNodes == Yes {
 			s.AllNodes = NotKnown
-			s.Check = Check{Remark, i18n.Textf("unknown: test the recovery key outside the control plane"), next}
+			s.Check = remark(i18n.Textf("unknown: test the recovery key outside the control plane"), next)
 		}
 	}
 }
@@ -163,19 +169,19 @@ func servingMachines(cfg cluster.Config, members []diagnose.MemberState) map[str
 }
 
 // summarize names the greatest loss that is survived, and the one that is not.
-func (s *Survival) summarize() Check {
+func (s *Survival) summarize(b Backup) Check {
 	const next = nextProtect + " --target 's3://BUCKET/PREFIX?profile=NAME'"
 	switch {
 	case s.AllNodes == Yes:
-		return Check{OK, i18n.Textf("the loss of all control plane nodes"), ""}
+		return Passed(ofCopies(b), i18n.Textf("the loss of all control plane nodes"))
 	case s.AllNodes == NotKnown:
-		return Check{Remark, i18n.Textf("unknown whether a backup is outside the control plane nodes"), nextVault}
+		return remark(i18n.Textf("unknown whether a backup is outside the control plane nodes"), nextVault)
 	case s.OneNode == Yes:
-		return Check{Remark, i18n.Textf("the loss of one control plane node, but NOT of all"), next}
+		return remark(i18n.Textf("the loss of one control plane node, but NOT of all"), next)
 	case s.EtcdFileSystems == Yes:
-		return Check{Remark, i18n.Textf("the loss of etcd's file system, but NOT of the node"), next}
+		return remark(i18n.Textf("the loss of etcd's file system, but NOT of the node"), next)
 	case s.EtcdFileSystems == NotKnown:
-		return Check{Remark, i18n.Textf("damaged etcd data, but NOT the loss of the node"), next}
+		return remark(i18n.Textf("damaged etcd data, but NOT the loss of the node"), next)
 	}
-	return Check{Remark, i18n.Textf("damaged etcd data, but NOT the loss of its disk or the node"), next}
+	return remark(i18n.Textf("damaged etcd data, but NOT the loss of its disk or the node"), next)
 }

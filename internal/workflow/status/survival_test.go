@@ -40,7 +40,7 @@ func TestSurvival(t *testing.T) {
 		if got := fmt.Sprintf("%s %s %s", s.EtcdFileSystems, s.OneNode, s.AllNodes); got != c.want {
 			t.Errorf("%+v: got %s", c, got)
 		}
-		r := Report{Survival: s}
+		r := soundExcept(s)
 		if r.conclude(); r.Safe != (c.copy == "bucket") || r.PartlyProtected() {
 			t.Errorf("%+v: got safe %t and partly protected %t", c, r.Safe, r.PartlyProtected())
 		}
@@ -68,7 +68,7 @@ func TestSafeDependsOnKeyAndObjective(t *testing.T) {
 		state    State
 		allNodes Answer
 	}{
-		{"bucket", backup.KeyOutside, "", OK, Yes},
+		{"bucket", backup.KeyOutside, "", okState, Yes},
 		{"bucket", backup.KeyUnconfirmed, "", Unknown, NotKnown},
 		{"bucket", backup.KeyLost, "", Problem, No},
 		{"bucket", backup.KeyUnconfirmed, cluster.OneNode, Remark, NotKnown},
@@ -82,7 +82,7 @@ func TestSafeDependsOnKeyAndObjective(t *testing.T) {
 		cfg := twoNodes()
 		cfg.Vault.Objectives.Survives = c.wanted
 		s := checkSurvival(cfg, nil, Backup{Copies: []string{c.copy}}, c.key, places)
-		if s.State != c.state || s.AllNodes != c.allNodes || s.State != OK && s.Next == "" {
+		if s.State != c.state || s.AllNodes != c.allNodes || s.State != okState && s.Next == "" {
 			t.Errorf("%+v: got %+v", c, s)
 		}
 	}
@@ -116,8 +116,17 @@ func TestOnlyNodeDoesNotSurviveWithoutAKeyOutside(t *testing.T) {
 	cfg.Hosts, cfg.Members, cfg.Vault.Objectives.Survives = cfg.Hosts[:1], cfg.Members[:1], cluster.OneNode
 	for key, want := range map[backup.KeyState]Answer{backup.KeyOutside: Yes, backup.KeyUnconfirmed: NotKnown, backup.KeyLost: No} {
 		s := checkSurvival(cfg, nil, Backup{Copies: []string{"bucket"}}, key, []placement{{target: "bucket", withEtcd: No}})
-		if s.OneNode != want || s.State != want.state() {
+		if s.OneNode != want || s.State.Passed() != (want == Yes) || want != Yes && s.State != want.state() {
 			t.Errorf("key state %d: got %s and %+v, want %s", key, s.OneNode, s.Check, want)
 		}
 	}
+}
+
+// soundExcept returns a report in which all checks but that of the survival have passed.
+func soundExcept(s *Survival) (r Report) {
+	for _, c := range r.Checks() {
+		c.State = okState
+	}
+	r.Survival = s
+	return r
 }

@@ -19,7 +19,7 @@ import (
 func checkVault(ctx context.Context, cfg cluster.Config, budget time.Duration, observed func() workflow.Observation) (b Backup, key backup.KeyState, l Log, d Drill) {
 	if cfg.Vault == nil {
 		none := i18n.Textf("none: no vault is configured")
-		b.Check, l.Check, d.Check = Check{Problem, none, nextProtect}, Check{Remark, none, nextProtect}, Check{Remark, none, nextProtect}
+		b.Check, l.Check, d.Check = problem(none, nextProtect), remark(none, nextProtect), remark(none, nextProtect)
 		return b, key, l, d
 	}
 	listed := within(ctx, func() (backup.Status, error) { return listVault(ctx, cfg, budget/4) })
@@ -80,5 +80,5 @@ func openResponding(cfg cluster.Config, listed cluster.Known[backup.Status]) (*b
 }
 
 func unknownOn(targets []string) Check {
-	return Check{Unknown, i18n.Textf("unknown on %s", strings.Join(targets, ", ")), nextVault}
+	return Check{State: Unknown, Text: i18n.Textf("unknown on %s", strings.Join(targets, ", ")), Next: nextVault}
 }

@@ -7,27 +7,37 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 )
 
-// LinkState is the state of a link.
-type LinkState string
+// LinkState is the state of a link. One that has passed was seen to work.
+type LinkState = verdict.Result[linkScale]
 
-// The states of a link.
-const (
-	// Working means that the link was seen to work.
-	Working LinkState = "working"
+type linkScale struct{}
+
+func (linkScale) Words() []verdict.Word {
+	return []verdict.Word{{Outcome: verdict.Passed, Text: "working"}, {Outcome: verdict.Unknown, Text: "unknown"},
+		{Outcome: verdict.Warned, Text: "blocked"}, {Outcome: verdict.Failed, Text: "broken"}}
+}
+
+// The states of a link that was not seen to work.
+var (
 	// Broken means that this is the node's first link that does not work.
-	Broken LinkState = "broken"
+	Broken = verdict.Fail[linkScale]()
 	// Blocked means that the link does not work, and neither does one that it depends on.
-	Blocked LinkState = "blocked"
+	Blocked = verdict.Warn[linkScale]()
 	// Unknown means that the link could not be checked.
-	Unknown LinkState = "unknown"
+	Unknown LinkState
 )
 
 // Link is one thing that a node needs.
 type Link struct {
-	Name  cluster.LinkName `json:"name"`
-	State LinkState        `json:"state"`
+	Name cluster.LinkName `json:"name"`
+	// State is "working" if the link was seen to work, and "broken" for the node's first link that does not.
+	// It is "blocked" if a link that it depends on does not work either, and "unknown" if it could not be checked.
+	State LinkState `json:"state"`
+	// Facts names the facts that show a link to work.
+	Facts []string `json:"facts,omitempty"`
 	// Program is the one that fails.
 	Program string `json:"program,omitempty"`
 	// Why describes the failure, with the program's own error if there is one.
@@ -73,7 +83,7 @@ func (n Node) Broken() (Link, bool) {
 
 // Works reports whether all links were seen to work.
 func (n Node) Works() bool {
-	return !slices.ContainsFunc(n.Links, func(l Link) bool { return l.State != Working })
+	return !slices.ContainsFunc(n.Links, func(l Link) bool { return !l.State.Passed() })
 }
 
 // ControlPlane returns the node without the links for pods.
@@ -83,11 +93,23 @@ func (n Node) ControlPlane() Node {
 }
 
 // AnyWorks reports whether a link works on any of the nodes.
-func AnyWorks(nodes []Node, name cluster.LinkName) bool { return anyHas(nodes, name, Working) }
+func AnyWorks(nodes []Node, name cluster.LinkName) bool {
+	_, found := firstWorking(nodes, name)
+	return found
+}
+
+func firstWorking(nodes []Node, name cluster.LinkName) (Link, bool) {
+	for _, n := range nodes {
+		if i := slices.IndexFunc(n.Links, func(l Link) bool { return l.Name == name && l.State.Passed() }); i >= 0 {
+			return n.Links[i], true
+		}
+	}
+	return Link{}, false
+}
 
 // NoneWorks reports whether a link fails on all nodes that have it.
 func NoneWorks(nodes []Node, name cluster.LinkName) bool {
-	return anyHas(nodes, name, Broken, Blocked) && !anyHas(nodes, name, Working, Unknown)
+	return anyHas(nodes, name, Broken, Blocked) && !anyHas(nodes, name, Unknown) && !AnyWorks(nodes, name)
 }
 
 // AnyUntried reports whether any of the nodes has a network that no pod has used.
@@ -114,10 +136,10 @@ func Of(f cluster.Facts) (nodes []Node) {
 	for _, n := range nodes {
 		for i, l := range n.Links {
 			switch {
-			case l.State == Working:
+			case l.State.Passed():
 			// Many load balancers do not route a request back to the node that sent it.
 			case l.Name == cluster.LinkEndpoint && AnyWorks(nodes, l.Name):
-				n.Links[i] = Link{Name: l.Name, State: Working}
+				n.Links[i], _ = firstWorking(nodes, l.Name)
 			case l.State == Broken && cluster.LinkEtcd.Before(l.Name) && NoneWorks(nodes, cluster.LinkEtcd):
 				n.Links[i].State = Blocked
 			}

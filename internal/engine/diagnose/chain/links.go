@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 )
 
 const (
@@ -33,8 +34,9 @@ type host struct {
 // judge checks each link by itself.
 func judge(cfg cluster.Config, facts cluster.HostFacts, all []cluster.HostFacts) []Link {
 	n, _ := cfg.Node(facts.Name)
-	h, links := host{facts, n, all}, []Link{{Name: cluster.LinkHost, State: Working}}
-	if !facts.Reached.OK {
+	h := host{facts, n, all}
+	links := []Link{h.working("reached")}
+	if links[0].Name = cluster.LinkHost; !facts.Reached.OK {
 		links[0].State, links[0].Why = Broken, facts.Reached.Explain()
 	}
 	add := func(name cluster.LinkName, present bool, check func() Link) {
@@ -59,6 +61,18 @@ func judge(cfg cluster.Config, facts cluster.HostFacts, all []cluster.HostFacts)
 	return links
 }
 
+// working returns a link that has shown no fault. It is unknown unless the facts at the paths were observed.
+func (h host) working(paths ...string) Link {
+	return linkFrom(verdict.Lookup(h.Name, &h.HostFacts, paths...))
+}
+
+func linkFrom(e verdict.Evidence) Link {
+	if state := verdict.Pass[linkScale](e); state.Passed() {
+		return Link{State: state, Facts: e.Names()}
+	}
+	return Link{State: Unknown, Why: e.Missing()}
+}
+
 // withCrashes judges a link by its programs' last runs too, because one that keeps restarting works in between.
 func (h host) withCrashes(name cluster.LinkName, l Link) Link {
 	for _, p := range h.Node.Setup.Value.Programs {
@@ -66,9 +80,9 @@ func (h host) withCrashes(name cluster.LinkName, l Link) Link {
 		case p.Link != name || l.State == Broken && l.Program != "":
 		case p.Crashes > 1:
 			return h.broken(p, i18n.Text{})
-		case p.Crashes == 1 && l.State == Working:
+		case p.Crashes == 1 && l.State.Passed():
 			l = Link{State: Unknown, Pending: true, Why: i18n.Textf("%s exits: %s", p.Name, lastError(p))}
-		case l.State == Working && h.isReplacing(p) && p.Changed.After(p.Since.Add(time.Second)):
+		case l.State.Passed() && h.isReplacing(p) && p.Changed.After(p.Since.Add(time.Second)):
 			l.Pending = true
 		}
 	}
@@ -126,7 +140,7 @@ func (h host) runtime() Link {
 	case !answers.Value:
 		return Link{State: Unknown}
 	}
-	return Link{State: Working}
+	return h.working("node.kubernetes.runtime.answers")
 }
 
 func (h host) kubelet() Link {
@@ -140,37 +154,42 @@ func (h host) kubelet() Link {
 	if name := h.Node.AddressUse.Value.NodeName; name != "" {
 		return Link{State: Broken, Program: p.Name, Why: i18n.Textf("the host is named %s, but the kubelet's certificate is for the node %s", h.Reached.Value.Hostname, name)}
 	}
-	if name := DeletedNode(h.HostFacts); name != "" && h.endpoint().State == Working {
+	if name := DeletedNode(h.HostFacts); name != "" && h.endpoint().State.Passed() {
 		return Link{State: Broken, Program: p.Name, InAPI: true, Why: i18n.Textf("the Node %s does not exist, and a running kubelet does not register it again", name)}
 	}
 	for _, n := range h.Node.Objects.Value.Nodes.Value {
 		switch {
-		case n.Name != h.node.NodeName() || n.Ready || h.endpoint().State != Working:
+		case n.Name != h.node.NodeName() || n.Ready || !h.endpoint().State.Passed():
 		case h.uptime(p) < registrationTime:
 			return Link{State: Unknown}
 		default:
 			return h.broken(p, i18n.Textf("the kubelet runs, but its node is NotReady (%s)", n.Why))
 		}
 	}
-	return Link{State: Working}
+	if h.node.API != "" && h.endpoint().State.Passed() {
+		return h.working("node.setup", "node.kubernetes.kubelet", "node.objects.nodes?")
+	}
+	return h.working("node.setup", "node.kubernetes.kubelet")
 }
 
 func (h host) etcd() Link {
 	p := h.program(cluster.LinkEtcd)
+	var evidence verdict.Evidence
 	for _, m := range h.Members {
 		switch response := MemberResponse(m.Live, false); {
 		case response == Serving && p.Problem.IsZero():
+			evidence = append(evidence, verdict.Lookup(m.Name, &m, "live.linearizable")...)
 		case !m.Process.OK:
 			return Link{State: Unknown}
 		case !m.Process.Value.Running, m.Live.Reason == cluster.ReasonRefused, !p.Problem.IsZero():
 			return h.broken(p, i18n.Textf("etcd refuses connections"))
-		case response == Unproven, response == Silent && h.apiServer().State == Working:
+		case response == Unproven, response == Silent && h.apiServer().State.Passed():
 			return Link{State: Unknown}
 		default: // it may only be waiting for the others, so no program is blamed
 			return Link{State: Broken, Why: i18n.Textf("etcd runs, but does not serve")}
 		}
 	}
-	return Link{State: Working}
+	return linkFrom(evidence)
 }
 
 func (h host) apiServer() Link {
@@ -185,8 +204,10 @@ func (h host) apiServer() Link {
 		return h.broken(p, i18n.Textf("the API server is not ready (%s)", strings.Join(failed[:min(len(failed), 3)], ", ")))
 	case response == Unprobed, response == Unproven && !h.Node.Objects.Value.Leases.OK:
 		return Link{State: Unknown}
+	case response == Unproven:
+		return h.working("node.objects.leases")
 	}
-	return Link{State: Working}
+	return linkFrom(verdict.Observed(h.Name+": "+a.URL+"/readyz", a.Ready))
 }
 
 func (h host) endpoint() Link {
@@ -194,7 +215,7 @@ func (h host) endpoint() Link {
 	l := Link{State: Broken, Program: cluster.Kubectl, Obstacle: obstacle}
 	switch {
 	case c.OK && c.Value.Error == "":
-		return Link{State: Working}
+		return h.working("node.client")
 	case !obstacle.Why.IsZero():
 		l.Why = i18n.Textf("the endpoint cannot be reached: %s", obstacle.Why)
 	case c.OK:
@@ -222,15 +243,29 @@ func (h host) controllers() Link {
 	if !objects.Leases.OK {
 		return Link{State: Unknown, Why: objects.Leases.Explain()}
 	}
-	link := Link{State: Working}
+	link := h.working("node.setup", "node.objects.leases", "node.objects.lostBindings?")
 	for _, l := range objects.Leases.Value {
 		why := i18n.Textf("%s does not renew its lease", l.Name)
 		switch LeaseState(h.HostFacts, l, h.all) {
-		case Broken:
+		case verdict.Failed:
 			return h.broken(programNamed(h.HostFacts, l.Name), why)
-		case Unknown:
+		case verdict.Unknown:
 			link = Link{State: Unknown, Why: why}
 		}
 	}
+	for _, p := range h.Node.Setup.Value.Programs {
+		if p.Link == cluster.LinkControllers && h.lacksLease(p.Name) {
+			return Link{State: Unknown, Why: i18n.Textf("%s has no lease", p.Name)}
+		}
+	}
 	return link
+}
+
+// lacksLease reports whether a controller that should take the usual lease has none, and so may never have led.
+func (h host) lacksLease(name string) bool {
+	isElected := name == string(cluster.RoleControllerManager) || name == string(cluster.RoleScheduler)
+	usesAnother := slices.ContainsFunc(h.Node.Kubernetes.Value.Running.Value[name].Command, func(arg string) bool {
+		return arg == NoElection || MayRenameLease(arg)
+	})
+	return isElected && !usesAnother && !slices.ContainsFunc(h.Node.Objects.Value.Leases.Value, func(l cluster.LeaseState) bool { return l.Name == name })
 }

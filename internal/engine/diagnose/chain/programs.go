@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 )
 
 // The functions in this file judge one program. The links and the rules both use them. They prefer the
@@ -79,19 +80,24 @@ func DeletedNode(facts cluster.HostFacts) string {
 // NoElection is the flag with which the controller manager or the scheduler takes no lease.
 const NoElection = "--leader-elect=false"
 
+// MayRenameLease reports whether an argument of the controller manager or the scheduler can give its lease another name.
+func MayRenameLease(arg string) bool {
+	return strings.HasPrefix(arg, "--config") && !strings.HasPrefix(arg, "--configure-") || strings.HasPrefix(arg, "--leader-elect-resource-")
+}
+
 // LeaseState judges a leader's lease as a host has seen it. It is Unknown while another instance may still take over.
-func LeaseState(facts cluster.HostFacts, l cluster.LeaseState, all []cluster.HostFacts) LinkState {
+func LeaseState(facts cluster.HostFacts, l cluster.LeaseState, all []cluster.HostFacts) verdict.Outcome {
 	h, age := host{HostFacts: facts}, LeaseAge(facts.Node.Objects.Value, l, all)
 	elects := !slices.Contains(h.Node.Kubernetes.Value.Running.Value[l.Name].Command, NoElection)
 	own, api := programNamed(facts, l.Name), h.program(cluster.LinkAPIServer)
 	hadTime := own.Running() && api.Running() && min(h.uptime(own), h.uptime(api)) > TakeoverTime
 	switch {
 	case !elects || l.Renewed.IsZero() || age <= TakeoverTime:
-		return Working
+		return verdict.Passed
 	case age > AbandonedLeaseAge || hadTime:
-		return Broken
+		return verdict.Failed
 	}
-	return Unknown
+	return verdict.Unknown
 }
 
 // LeaseAge returns the age of a lease in seen. Clocks may differ, so it prefers what the holder's own host saw.

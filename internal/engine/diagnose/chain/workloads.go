@@ -13,8 +13,15 @@ import (
 
 func (h host) workloads() cluster.Known[cluster.Workloads] { return h.Node.Objects.Value.Workloads }
 
-// observesWorkloads is false for a host without a kubelet, and for one that could not ask any API server.
-func (h host) observesWorkloads() bool { return h.workloads().OK || h.workloads().Why != "" }
+// observesWorkloads is false for a host without a kubelet, and while no host can use the API.
+func (h host) observesWorkloads() bool {
+	usesAPI := func(f cluster.HostFacts) bool { return f.Node.Client.OK && f.Node.Client.Value.Error == "" }
+	couldNotAsk := h.Node.Objects.Why != "" && h.program(cluster.LinkKubelet).Name != "" && slices.ContainsFunc(h.all, usesAPI)
+	return h.workloads().OK || h.workloads().Why != "" || couldNotAsk
+}
+
+// workingForPods returns a link for pods that has shown no fault.
+func (h host) workingForPods() Link { return h.working("node.objects.workloads") }
 
 // hasServices reports whether the cluster relies on Services. One without a Service proxy does not.
 func (h host) hasServices() bool {
@@ -38,6 +45,9 @@ func (h host) brokenForPods(why i18n.Text) Link {
 }
 
 func (h host) podNetwork() Link {
+	if !h.Node.Objects.OK {
+		return Link{State: Unknown, Why: h.Node.Objects.Explain()}
+	}
 	if !h.workloads().OK {
 		return Link{State: Unknown, Why: h.workloads().Explain()}
 	}
@@ -45,7 +55,7 @@ func (h host) podNetwork() Link {
 	if w.DropsForwarded {
 		return h.brokenForPods(i18n.Textf("pods cannot send packets to other nodes, because net/ipv4/ip_forward is 0"))
 	}
-	l := nodeNetwork(name, append([]cluster.HostFacts{h.HostFacts}, h.all...), w.Sandboxes)
+	l := h.nodeNetwork(name, append([]cluster.HostFacts{h.HostFacts}, h.all...), w.Sandboxes)
 	if l.State == Broken {
 		l.Program = h.program(cluster.LinkKubelet).Name
 	}
@@ -53,7 +63,7 @@ func (h host) podNetwork() Link {
 		l = h.brokenForPods(i18n.Textf("pods get no sandbox: %s", w.MissingPlugin))
 		l.Error = w.MissingPlugin
 	}
-	if l.State != Working {
+	if !l.State.Passed() {
 		return l
 	}
 	if w.DNS.Succeeded() && w.FromPods.Error != "" {
@@ -67,6 +77,9 @@ func (h host) podNetwork() Link {
 			l.Peer = r.Node
 			return h.unlessFiltered(l)
 		}
+	}
+	if w.SandboxesUnknown != "" {
+		return Link{State: Unknown, Why: i18n.Textf("a pod has no sandbox, and the kubelet's log cannot be read: %s", w.SandboxesUnknown)}
 	}
 	if w.UntriedNetwork != "" {
 		return Link{State: Unknown, Untried: true,
@@ -82,7 +95,7 @@ func (h host) unlessFiltered(broken Link) Link {
 	case !h.hasPolicies():
 		return broken
 	case fromPods.Succeeded():
-		return Link{State: Working}
+		return h.workingForPods()
 	}
 	return Link{State: Unknown, Filtered: true, Unforwarded: fromPods.Error != "",
 		Why: i18n.Textf("%s, but a network policy may be why. Add a node that runs applications with --host, or run `salvor cluster verify --canary`", broken.Why)}
@@ -98,12 +111,12 @@ func isReady(h cluster.HostFacts, node string) bool {
 }
 
 // nodeNetwork judges a node's pod network by its add-on, as any of the hosts has seen that, and by its sandboxes.
-func nodeNetwork(node string, hosts []cluster.HostFacts, sandboxes []cluster.SandboxFailure) Link {
+func (h host) nodeNetwork(node string, hosts []cluster.HostFacts, sandboxes []cluster.SandboxFailure) Link {
 	if pod, found := failingAddOn(hosts, cluster.LinkPodNetwork, node); found {
 		return Link{State: Broken, Why: describe(pod), Pod: pod.Pod}
 	}
-	for _, h := range hosts {
-		for _, n := range h.Node.Objects.Value.Nodes.Value {
+	for _, seen := range hosts {
+		for _, n := range seen.Node.Objects.Value.Nodes.Value {
 			if n.Name == node && n.NoNetwork != "" {
 				return Link{State: Broken, InAPI: true, Why: i18n.Textf("its Node has the condition NetworkUnavailable, so no pod is scheduled there (%s)", n.NoNetwork)}
 			}
@@ -111,7 +124,7 @@ func nodeNetwork(node string, hosts []cluster.HostFacts, sandboxes []cluster.San
 	}
 	i := slices.IndexFunc(sandboxes, func(f cluster.SandboxFailure) bool { return f.Node == node })
 	if i < 0 {
-		return Link{State: Working}
+		return h.workingForPods()
 	}
 	l := Link{State: Broken, Why: i18n.Textf("pods get no sandbox: %s", sandboxes[i].Error), Error: sandboxes[i].Error}
 	if !sandboxes[i].Persists() {
@@ -168,7 +181,7 @@ func (h host) services() Link {
 func (h host) serviceProxy() Link {
 	pod, found := failingAddOn(append([]cluster.HostFacts{h.HostFacts}, h.all...), cluster.LinkServices, h.node.NodeName())
 	if !found {
-		return Link{State: Working}
+		return h.workingForPods()
 	}
 	l := h.brokenForPods(describe(pod))
 	l.Pod = pod.Pod
@@ -180,7 +193,7 @@ func (h host) dns() Link {
 	var why i18n.Text
 	switch {
 	case w.DNS.Succeeded():
-		return Link{State: Working}
+		return h.workingForPods()
 	case w.AtDNSService.Succeeded():
 		l := h.brokenForPods(wrongDNS(w.DNS, w.DNSService, w.AtDNSService.Address))
 		l.Error = w.DNS.Address + ": " + w.DNS.Error
@@ -210,7 +223,7 @@ func (h host) discovery() Link {
 	case unavailable.Value.Count > 0:
 		return Link{State: Broken, Why: i18n.Textf("API discovery fails, because an aggregated API is unavailable: %s", unavailable.Value.First[0])}
 	}
-	return Link{State: Working}
+	return h.working("node.objects.unavailable")
 }
 
 // unlistedNodes returns the chains of the nodes that are not among the hosts, if the API shows them to fail.
@@ -224,7 +237,7 @@ func unlistedNodes(f cluster.Facts) (nodes []Node) {
 			if seen[n.Name] || !n.Ready {
 				continue
 			}
-			if l := unlistedLink(h, n.Name); l.State != Working {
+			if l, fails := unlistedLink(h, n.Name); fails {
 				nodes, seen[n.Name] = append(nodes, Node{Host: n.Name, Links: []Link{l}, Unlisted: true}), true
 			}
 		}
@@ -233,19 +246,19 @@ func unlistedNodes(f cluster.Facts) (nodes []Node) {
 }
 
 // unlistedLink returns the first link of another node that a host has seen to fail.
-func unlistedLink(h cluster.HostFacts, node string) Link {
+func unlistedLink(h cluster.HostFacts, node string) (Link, bool) {
 	w, hosts := h.Node.Objects.Value.Workloads.Value, []cluster.HostFacts{h}
-	if l := nodeNetwork(node, hosts, w.Sandboxes); l.State != Working {
+	if l := (host{HostFacts: h}).nodeNetwork(node, hosts, w.Sandboxes); l.State == Broken || l.Pending {
 		l.Name = cluster.LinkPodNetwork
-		return l
+		return l, true
 	}
 	if pod, found := failingAddOn(hosts, cluster.LinkServices, node); found {
-		return Link{Name: cluster.LinkServices, State: Broken, Why: describe(pod), Pod: pod.Pod}
+		return Link{Name: cluster.LinkServices, State: Broken, Why: describe(pod), Pod: pod.Pod}, true
 	}
 	if i := slices.IndexFunc(w.OtherDNS, func(r cluster.NodeRequest) bool { return r.Node == node }); i >= 0 {
-		return Link{Name: cluster.LinkDNS, State: Broken, Why: wrongDNS(w.OtherDNS[i], w.DNSService, w.DNS.Address)}
+		return Link{Name: cluster.LinkDNS, State: Broken, Why: wrongDNS(w.OtherDNS[i], w.DNSService, w.DNS.Address)}, true
 	}
-	return Link{State: Working}
+	return Link{}, false
 }
 
 // BrokenForPods returns the earliest of the links for pods that is broken on any node, and the nodes on which it is.

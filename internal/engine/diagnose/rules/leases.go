@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -132,7 +133,7 @@ func findUnrenewedLeases(v view.Cluster) []occurrence {
 		newest := slices.MaxFunc(all, func(a, b leaseView) int { return a.Renewed.Compare(b.Renewed) })
 		h, _ := v.Facts.Host(newest.host)
 		h.Node.Objects.Value.LeasesAt = newest.queriedAt
-		if chain.LeaseState(h, newest.LeaseState, v.Facts.Hosts) == chain.Broken {
+		if chain.LeaseState(h, newest.LeaseState, v.Facts.Hosts) == verdict.Failed {
 			out = append(out, occurrenceOf(c, []any{newest.Holder, newest.age().Round(time.Second)}, newest.evidence()))
 		}
 	}

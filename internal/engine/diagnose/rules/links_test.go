@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
 func TestHostsAndEtcdAreLeftToTheirOwnRules(t *testing.T) {
@@ -23,9 +24,12 @@ func TestALinkIsUncheckedOnlyIfNoHostHasSeenItWork(t *testing.T) {
 	node := func(host string, state chain.LinkState) chain.Node {
 		return chain.Node{Host: host, Links: []chain.Link{{Name: cluster.LinkEndpoint, State: state, Why: i18n.Verbatim("no kubeconfig")}}}
 	}
-	for other, want := range map[chain.LinkState][]string{chain.Working: nil, chain.Blocked: {"h1"}, chain.Unknown: {"h1", "h2"}} {
+	for other, want := range map[chain.LinkState][]string{working: nil, chain.Blocked: {"h1"}, chain.Unknown: {"h1", "h2"}} {
 		if got, _ := Unchecked(view.Cluster{Chain: []chain.Node{node("h1", chain.Unknown), node("h2", other)}}); !slices.Equal(got, want) {
 			t.Errorf("beside a link that is %v: got %q, want %q", other, got, want)
 		}
 	}
 }
+
+// working is the result of a check that has passed.
+var working = chain.Of(stories.HealthyControlPlane().WithPrograms().Facts)[0].Links[0].State

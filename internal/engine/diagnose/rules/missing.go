@@ -171,7 +171,8 @@ func memberFactKnown(m cluster.MemberFacts, n Need) (bool, i18n.Text) {
 		case NeedAlarms:
 			return knownOrWhy(live.Alarms)
 		case NeedHash:
-			return live.CommonHash.OK || live.HashKV.OK, whyHashUnknown(live)
+			wasNotNeeded := live.CommonHash.Why == "" // otherwise its own hash is at another revision than the others'
+			return live.CommonHash.OK || live.HashKV.OK && wasNotNeeded, whyHashUnknown(live)
 		}
 	}
 	return true, i18n.Text{}

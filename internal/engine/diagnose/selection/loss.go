@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -43,6 +44,8 @@ type Loss struct {
 	Forked bool `json:"forked,omitempty"`
 	// Proven is true when no acknowledged write outside this count can exist.
 	Proven bool `json:"proven"`
+	// Facts names the facts that the proof rests on.
+	Facts []string `json:"facts,omitempty"`
 	// Bounded is true if Revisions is also an upper bound, because the cluster's last acknowledged revision is known.
 	Bounded bool `json:"bounded,omitempty"`
 	// Doubt explains why the loss is not proven.
@@ -73,7 +76,7 @@ func (l Loss) WhileServing() Loss {
 
 // discardCount makes the number of revisions unknown, which leaves nothing to be proven.
 func (l *Loss) discardCount(why i18n.Text) {
-	l.Revisions, l.PossibleRevisions, l.Proven = cluster.Unknown[int64]("%s", why), 0, false
+	l.Revisions, l.PossibleRevisions, l.Proven, l.Facts = cluster.Unknown[int64]("%s", why), 0, false, nil
 }
 
 // evidence is what the losses are derived from. It holds the results that are the same for all sources.
@@ -139,8 +142,12 @@ func (e *evidence) loss(x *source) Loss {
 	switch {
 	case x.Integrity == Unusable && !x.OnlyByName && x.Kind != FromVault: // its Why says enough
 	case x.isMembersData():
-		doubt = e.missingProof(x)
-		l.Proven = doubt.IsZero() && l.NoneKnown() && len(l.OtherHistories) == 0
+		var facts verdict.Evidence
+		facts, doubt = e.prove(x)
+		nothingMissing := doubt.IsZero() && l.NoneKnown() && len(l.OtherHistories) == 0
+		if l.Proven = nothingMissing && verdict.Pass[verdict.Plain](facts).Passed(); l.Proven {
+			l.Facts = facts.Names()
+		}
 	default:
 		caveat, uncounted := e.originCaveat(x)
 		if !uncounted.IsZero() {

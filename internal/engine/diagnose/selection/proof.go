@@ -8,21 +8,51 @@ import (
 	"github.com/salvor-project/salvor/internal/base/choice"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// missingProof returns the zero Text only if the members' data x is proven to have every acknowledged
-// write. That takes three pieces of evidence: the members agree, x contains every other copy, and the
+// prove returns the facts which show that the members' data x has every acknowledged write, or else the doubt.
+// That takes three pieces of evidence: the members agree, x contains every other copy, and the
 // copies that were read include one from every possible quorum.
-func (e *evidence) missingProof(x *source) i18n.Text {
+func (e *evidence) prove(x *source) (facts verdict.Evidence, doubt i18n.Text) {
 	if why := e.missingAgreement(x); !why.IsZero() {
-		return why
+		return nil, why
 	}
 	if why := e.missingContainment(x); !why.IsZero() {
-		return why
+		return nil, why
 	}
-	return e.missingQuorum(x)
+	if x.wal.RunsOnDeletedFiles() && x.Kind == FromSurvivor {
+		return nil, i18n.Textf("Writes that %s does not have when its open files are copied are lost.", x.Member)
+	}
+	if facts = e.everyQuorum(x); len(facts) == 0 {
+		return nil, e.missingQuorum(x)
+	}
+	return facts, facts.Missing()
+}
+
+// everyQuorum returns the facts which show that no quorum has acknowledged a write without a trace: the
+// quorum still serves, enough WALs are complete, or a witness has the last write.
+func (s *sources) everyQuorum(x *source) (facts verdict.Evidence) {
+	v := s.v
+	add := func(members []view.Member, path string) {
+		for _, m := range members {
+			facts = append(facts, verdict.Lookup(m.Config.Name, &m.Facts, path)...)
+		}
+	}
+	switch complete := history.CompleteWALs(v); {
+	case v.QuorumServing:
+		add(slices.DeleteFunc(slices.Clone(v.Members), func(m view.Member) bool { return chain.MemberResponse(m.Facts.Live, false) != chain.Serving }), "live.linearizable")
+	case len(complete)+v.Quorum > v.Voters:
+		add(complete, "disk.log")
+	case confirmedByWitness(v, x.Candidate):
+		last, _ := finalWitness(v)
+		facts = verdict.Observed("witness: "+last.Path, last.Revision)
+		add([]view.Member{x.wal}, "disk.log")
+	}
+	return facts
 }
 
 // missingAgreement describes a conflict among the members that their logs do not show.
@@ -107,15 +137,11 @@ func notContainedText(other string) i18n.Text {
 // missingQuorum explains how a quorum could have acknowledged a write that none of the complete WALs has.
 func (s *sources) missingQuorum(x *source) i18n.Text {
 	v := s.v
-	complete, reverted := history.CountCompleteWALs(v), v.InState(cluster.StateReverted)
+	complete, reverted := len(history.CompleteWALs(v)), v.InState(cluster.StateReverted)
 	lacksCommittedEntry := func(m view.Member) bool {
 		return v.SameLineage(m) && v.IsVoter(m) && m.WALIntact() && !history.WALHasEntry(m, history.LastCommitted(v, m).Position)
 	}
 	switch {
-	case x.wal.RunsOnDeletedFiles() && x.Kind == FromSurvivor:
-		return i18n.Textf("Writes that %s does not have when its open files are copied are lost.", x.Member)
-	case v.QuorumServing, complete+v.Quorum > v.Voters, confirmedByWitness(v, x.Candidate):
-		return i18n.Text{}
 	case len(reverted) > 0:
 		return i18n.New("candidate.reverted",
 			"The disks of %s were reverted to an earlier state. An unknown number of later writes that only they had acknowledged are lost.",

@@ -23,7 +23,7 @@ func (h localHost) observeWorkloads(ctx context.Context, c *client.Client, isAdm
 	settings := h.kubeletSettings()
 	// A server that embeds its kubelet generates those settings.
 	w, err := workloads.Node{Name: h.nodeName(), API: c, IsAdmin: isAdmin, DNS: settings.DNS, Domain: settings.Domain, DNSIsUnknown: h.combined() != nil,
-		KubeletLog: func(ctx context.Context) []byte { return node.CurrentLog(ctx, n.Unit(), workloads.LogWindow) }}.Observe(ctx)
+		KubeletLog: func(ctx context.Context) ([]byte, error) { return node.CurrentLog(ctx, n.Unit(), workloads.LogWindow) }}.Observe(ctx)
 	h.describeNetwork(ctx, &w)
 	return w, err
 }

@@ -25,8 +25,20 @@ const (
 	maxExamined = 4
 )
 
-func (n Node) ownSandboxFailures(ctx context.Context, pods []corev1.Pod) []cluster.SandboxFailure {
-	return NodeFailure(logscan.SandboxFailures(n.KubeletLog(ctx), n.Name), pods, time.Now())
+// ownSandboxFailures reads the kubelet's log. Without it, only pods that all have their sandboxes show that none fails.
+func (n Node) ownSandboxFailures(ctx context.Context, pods []corev1.Pod) (found []cluster.SandboxFailure, whyUnknown string) {
+	log, err := n.KubeletLog(ctx)
+	if err != nil && slices.ContainsFunc(pods, lacksSandbox) {
+		return nil, err.Error()
+	}
+	return NodeFailure(logscan.SandboxFailures(log, n.Name), pods, time.Now()), ""
+}
+
+func lacksSandbox(p corev1.Pod) bool {
+	reported := slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReadyToStartContainers && c.Status == corev1.ConditionFalse
+	})
+	return !p.Spec.HostNetwork && p.DeletionTimestamp == nil && (reported || p.Status.PodIP == "")
 }
 
 // otherSandboxFailures reads the failures of other nodes from the Events. Their own hosts know better, if they are observed.

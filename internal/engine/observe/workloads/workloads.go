@@ -26,7 +26,7 @@ type Node struct {
 	// IsAdmin is true if the client may also read about other nodes.
 	IsAdmin bool
 	// KubeletLog returns the recent log of the running kubelet.
-	KubeletLog func(context.Context) []byte
+	KubeletLog func(context.Context) ([]byte, error)
 	// DNS and Domain are the kubelet's clusterDNS and clusterDomain. If DNSIsUnknown is set, the DNS Service's address is used.
 	DNS, Domain  string
 	DNSIsUnknown bool
@@ -41,7 +41,7 @@ func (n Node) Observe(ctx context.Context) (w cluster.Workloads, err error) {
 	var podsErr, serviceErr, dnsErr error
 	wg.Go(func() {
 		if own, podsErr = n.API.ActivePodsOn(ctx, n.Name); podsErr == nil {
-			w.Sandboxes = n.ownSandboxFailures(ctx, own)
+			w.Sandboxes, w.SandboxesUnknown = n.ownSandboxFailures(ctx, own)
 		}
 	})
 	wg.Go(func() { w.ServiceIP, serviceErr = n.connectToService(ctx) })

@@ -191,7 +191,8 @@ func (env Env) recordNetwork(ctx context.Context) {
 // sandboxFailure returns the error with which the kubelet has kept failing to give the canary a sandbox since a time.
 func (a walkCanary) sandboxFailure(ctx context.Context, n cluster.Node, since time.Time) error {
 	var total cluster.SandboxFailure
-	for _, f := range logscan.SandboxFailures(node.CurrentLog(ctx, n.Unit(), walkTimeout), n.NodeName()) {
+	log, _ := node.CurrentLog(ctx, n.Unit(), walkTimeout) // it only explains a failure
+	for _, f := range logscan.SandboxFailures(log, n.NodeName()) {
 		if cause := logscan.SandboxCause(f.Error); cause != "" && f.Last.After(since) && strings.HasPrefix(f.Pod, canary.Namespace+"/"+a.Name) {
 			total.Attempts, total.Error = total.Attempts+1, cause
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -68,6 +69,14 @@ type awaitProgram struct{ action.AwaitProgram }
 func (awaitProgram) done(context.Context, Env) (action.State, any, error) { return action.No, nil, nil }
 
 func (a awaitProgram) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	if a.Unit+a.Manifest == "" {
+		defined, err := node.ReadDefinitions("", env.Host)
+		i := slices.IndexFunc(defined.Pods, func(p node.StaticPod) bool { return p.Name == a.Name })
+		if i < 0 {
+			return nil, cmp.Or(err, i18n.Errorf("no static pod runs %s", a.Name))
+		}
+		a.Manifest = defined.Pods[i].File
+	}
 	return nil, env.startWatch(a.Name, cluster.Component{Systemd: a.Unit, StaticPod: a.Manifest}).During(ctx, func(ctx context.Context) error {
 		for range wait.UpTo(ctx, distro.PodStartTimeout, 500*time.Millisecond) {
 			p, err := setup.Host{Config: env.Config, Name: env.Host}.Inspect(ctx, cluster.Program{Name: a.Name, Unit: a.Unit, Manifest: a.Manifest})

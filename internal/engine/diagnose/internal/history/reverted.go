@@ -180,22 +180,22 @@ func isDuplicate(v view.Cluster, m view.Member) bool {
 	})
 }
 
-// CountCompleteWALs returns the number of voters whose WALs show what was acknowledged: they can be
+// CompleteWALs returns the voters whose WALs show what was acknowledged: they can be
 // read to the end and contain every known committed entry. A WAL that lacks such an entry does not
 // count, because it may have been longer once. Copies of one WAL count once. Nor does the commit
 // index of a running member replace its WAL, which may hold a later entry that a lost leader has acknowledged.
-func CountCompleteWALs(v view.Cluster) int {
-	n, counted := 0, map[cluster.ID]bool{}
+func CompleteWALs(v view.Cluster) (complete []view.Member) {
+	counted := map[cluster.ID]bool{}
 	for _, m := range v.Members {
 		if !v.SameLineage(m) || !v.IsVoter(m) || m.State == cluster.StateReverted {
 			continue
 		}
 		last, id := LastCommitted(v, m), m.ID()
 		if isCopy := id.OK && counted[id.Value]; !isCopy && m.WALIntact() && WALHasEntry(m, last.Position) {
-			n, counted[id.Value] = n+1, true
+			complete, counted[id.Value] = append(complete, m), true
 		}
 	}
-	return n
+	return complete
 }
 
 // MarkReverted sets the state of reverted members, unless they are already in a worse state.
