@@ -5,6 +5,7 @@ import "testing"
 func TestIntegrationConsoleChanges(t *testing.T) {
 	t.Parallel()
 	s := newAPIFixture(t)
+	s.runPods("")
 	s.apply(shopManifest)
 	s.kubectl(`patch secret db -n shop -p {"stringData":{"password":"tangerine"}}`)
 	s.kubectl("set image -n shop deploy/web web=web:broken")
@@ -16,6 +17,11 @@ func TestIntegrationConsoleChanges(t *testing.T) {
 	p.WaitFor("form#undo")
 	p.want("#changes", "kubectl-set", "web:1.4 → web:broken", "data.password: changed (secret)", "Read the WAL")
 	p.Capture("changes")
+	c.visit("changes?kind=Secret&namespace=shop")
+	p.WaitFor("form#undo")
+	p.want("#changes", "changed Secret shop/db", "!Deployment shop/web", "!group:")
+	c.visit("changes")
+	p.WaitFor("form#undo")
 	for _, change := range s.listChanges("-n shop").Changes[1:3] {
 		p.Click("#choose-" + change.ID)
 	}

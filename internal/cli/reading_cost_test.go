@@ -77,7 +77,7 @@ func readingsOfHealthyCluster() []reading {
 		{"page deleted", "/deleted", ""},
 		{"page deleted backup", "/deleted?backup=$ID", ""},
 		{"page deleted object", "/deleted/object?kind=Namespace&name=" + demo.TeamNamespace, ""},
-		{"page changes", "/deleted/changes", ""},
+		{"page changes", "/changes", ""},
 		{"page readiness", "/readiness", ""},
 		{"backup", "backup --prove=false", "etcdctl snapshot save $OUT && zstd -c $OUT | age -r $RECIPIENT -o $OUT.age"},
 	}

@@ -2,16 +2,21 @@ package cli
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cli/command"
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/workflow/history"
 	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/integration"
@@ -89,4 +94,26 @@ func (s apiFixture) shipLog() etcdFixture {
 		return nil
 	})
 	return lost
+}
+
+// runPods starts the controllers of workloads and some more, and marks pods as ready in a kubelet's stead. Those with
+// an image that is called "broken" never are.
+func (s apiFixture) runPods(moreControllers string) {
+	s.server.Controllers(s.TB, "deployment,replicaset,statefulset,serviceaccount,garbagecollector"+moreControllers)
+	s.send(http.MethodPost, "/api/v1/nodes", fields{"metadata": fields{"name": "node"}})
+	ctx, stop := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	s.Cleanup(func() { stop(); running.Wait() })
+	ready := fields{"status": fields{"phase": "Running", "conditions": []fields{{"type": "Ready", "status": "True"}}}}
+	running.Go(func() {
+		for ; ctx.Err() == nil; time.Sleep(300 * time.Millisecond) {
+			pods, _ := s.api.List(ctx, "/api/v1/pods?fieldSelector=status.phase%3DPending") // the next round tries again
+			for _, p := range pods {
+				if !strings.Contains(fmt.Sprint(edit.Get(p, "spec", "containers")), "broken") {
+					path := "/api/v1/namespaces/" + edit.Text(p, "metadata", "namespace") + "/pods/" + edit.Text(p, "metadata", "name")
+					_, _ = s.api.Do(ctx, http.MethodPatch, path+"/status", ready, nil)
+				}
+			}
+		}
+	})
 }

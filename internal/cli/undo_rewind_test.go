@@ -57,7 +57,7 @@ func TestIntegrationUndoRewind(t *testing.T) {
 		c.Kubernetes.Nodes = []cluster.Node{{Host: c.Hosts[0].Name, Kubeconfig: server.Kubeconfig, API: server.URL, APIServer: cluster.Component{StaticPod: "/m/a.yaml"},
 			ControllerManager: cluster.Component{StaticPod: "/m/c.yaml"}, Scheduler: cluster.Component{StaticPod: "/m/s.yaml"}}}
 	})
-	s.must(exit.OK, "undo", "--rewind", rewind, "-n", "shop", "--yes")
+	s.must(exit.OK, "undo", "--rewind", rewind, "-n", "shop", "--yes", "--wait=0")
 	api.wantField(shopSecret, "data password", "cm90YXRlZA==")
 	api.wantField(shopDeployment, "spec replicas", "4")
 	api.wantField(shopDeployment, shopImage, "web:1.4")

@@ -205,7 +205,7 @@ func checkSeed(t *testing.T, vault etcdFixture, all, some seededWorld, random *r
 		t.Fatalf("%s: got %d changes, want %d:\n%s", all.namespace, len(listed), want, all.salvor(exit.OK, "changes", "-n", all.namespace))
 	}
 	all.eventually(func() error { return sameChanges(vault.listChanges("-n "+all.namespace).Changes, listed[:len(made)]) })
-	line := "undo --conflict skip --allow-delete"
+	line := "undo --wait 0 --conflict skip --allow-delete"
 	for i, c := range made {
 		if got := listed[len(made)-1-i]; got.Object.Name != c.object.Name || (got.Action == changes.Deleted) != (c.tool == "delete") {
 			t.Fatalf("%s: got %+v, want %+v", all.namespace, got, c)

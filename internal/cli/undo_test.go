@@ -59,13 +59,13 @@ const (
 
 func TestIntegrationUndo(t *testing.T) {
 	s := newAPIFixture(t)
-	s.server.Controllers(t, "deployment,replicaset,serviceaccount,namespace,garbagecollector,endpointslice,root-ca-cert-publisher")
+	s.runPods(",namespace,endpointslice,root-ca-cert-publisher")
 	s.apply(shopManifest)
 	for _, step := range []func(){s.undoesFiveOfFiftyFive, s.undoAsksAboutConflicts, s.undoHandlesImmutableFields, s.undoRestartsPods, s.undoKeepsEditsAfterThePlan,
 		s.undoWarnsOfTools, s.undoSkipsWhatAPolicySets, s.undoesNamespaces} {
 		step()
 	}
-	for _, line := range []string{"undo", "undo web", "undo deploy/web", "undo 0123abcd deploy/web", "undo 0123abcd --conflict merge", "changes deploy/"} {
+	for _, line := range []string{"undo", "undo web", "undo deploy/web", "undo -n shop", "undo 0123abcd deploy/web", "undo 0123abcd --conflict merge", "changes deploy/"} {
 		s.wantOutput(exit.Usage, line)
 	}
 	s.wantOutput(exit.Error, "undo 0123abcd", "no change 0123abcd was found")
@@ -161,14 +161,16 @@ func (s apiFixture) undoHandlesImmutableFields() {
 
 func (s apiFixture) undoRestartsPods() {
 	const restarted = "spec template metadata annotations kubectl.kubernetes.io/restartedAt"
-	since := nextSecond()
+	since, before := nextSecond(), s.field(shopDeployment, restarted)
 	s.kubectl(`patch secret db -n shop -p {"stringData":{"password":"third-password"}}`)
 	s.kubectl(`patch secret db -n shop -p {"stringData":{"password":"fourth-password"}}`)
-	s.wantOutput(exit.OK, "undo secret/db -n shop --dry-run --since "+since, "The pods of Deployment shop/web", "--restart")
-	s.wantField(shopDeployment, restarted, absent)
-	s.wantOutput(exit.OK, "undo secret/db -n shop --yes --restart --since "+since)
+	s.wantOutput(exit.OK, "undo secret/db -n shop --dry-run --restart=false --since "+since, "The pods of Deployment shop/web")
+	s.wantField(shopDeployment, restarted, before)
+	s.wantOutput(exit.OK, "undo secret/db -n shop --yes --since "+since)
 	s.wantField(shopSecret, "data password", "Zmlyc3QtcGFzc3dvcmQ=")
-	s.waitForField(shopDeployment, restarted, "T")
+	if s.field(shopDeployment, restarted) == before {
+		s.Error("the Deployment was not restarted")
+	}
 }
 
 // undoKeepsEditsAfterThePlan answers the questions at a terminal, and edits the object before the approval.
@@ -211,7 +213,7 @@ func (s apiFixture) undoWarnsOfTools() {
 		s.Errorf("got %+v, want Helm's two writes as one group", l[:3])
 	}
 	s.kubectl("label cm values -n shop tier=a")
-	s.wantOutput(exit.OK, "undo --dry-run "+s.newestChange("cm/values"), "Helm release shop/site")
+	s.wantOutput(exit.OK, "undo --dry-run "+s.newestChange("cm/values"), "Helm release shop/site", "helm rollback site -n shop")
 	s.kubectl("label cm routes -n shop kustomize.toolkit.fluxcd.io/name=apps kustomize.toolkit.fluxcd.io/namespace=flux-system")
 	s.kubectl("label cm routes -n shop tier=a")
 	s.wantOutput(exit.OK, "undo --dry-run "+s.newestChange("cm/routes"), "Flux")
@@ -304,7 +306,7 @@ func TestIntegrationUndoManaged(t *testing.T) {
 	s.wantOutput(exit.Stopped, "undo --yes "+l[0].ID+" "+l[2].ID, "UNTRUSTED", "--trust")
 	s.wantField(shopDeployment, shopImage, "web:broken")
 	trustAgain()
-	s.wantOutput(exit.OK, "undo --yes "+l[0].ID+" "+l[2].ID, "!UNTRUSTED")
+	s.wantOutput(exit.OK, "undo --yes --wait 0 "+l[0].ID+" "+l[2].ID, "!UNTRUSTED")
 	s.wantField(shopDeployment, shopImage, "web:1.4")
 	s.wantField(shopDeployment, "metadata labels good", "yes")
 	s.wantField(shopSecret, "data password", "Zmlyc3QtcGFzc3dvcmQ=")
@@ -321,13 +323,14 @@ func (s managedFixture) forgetSigner() (restore func()) {
 
 func TestIntegrationGuideUndo(t *testing.T) {
 	s := newAPIFixture(t)
+	s.runPods("")
 	s.apply(shopManifest)
 	s.shipLog()
 	s.kubectl("set image -n shop deploy/web web=web:1.5")
 	image := s.newestChange("deploy/web")
 	s.kubectl("scale -n shop deploy/web --replicas=3")
 	s.apply(strings.NewReplacer("db.shop:5432", "db.test:5432", "first-password", "test-password").Replace(strings.Join(strings.Split(shopManifest, "---\n")[1:3], "---\n")))
-	group := s.listChanges("secret/db").Changes[0].Group
+	group := s.listChanges("-n shop").Changes[0].Group
 	s.kubectl("delete -n shop svc web")
 	self, err := os.Executable()
 	check(t, err)

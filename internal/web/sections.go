@@ -15,6 +15,7 @@ func sections(loader *page.Loader, o Options) (all []page.Section) {
 	return append(all,
 		pages.Overview(loader, open),
 		pages.Points(loader),
+		pages.Changes(loader),
 		pages.Deleted(loader),
 		pages.Cases(loader, open),
 		pages.Readiness(loader),

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -57,12 +59,17 @@ func (s changeSelection) query() (history.Query, error) {
 	if err == nil && time.Until(since) > time.Minute {
 		err = exit.Usagef("--since %s is in the future", s.since)
 	}
+	scope := changes.Scope{Namespace: s.namespace}
 	for _, text := range s.objects {
-		if kind, name, named := strings.Cut(text, "/"); kind == "" || named && name == "" || strings.Contains(name, "/") {
+		kind, name, named := strings.Cut(text, "/")
+		if scope.Names = append(scope.Names, name); kind == "" || named && name == "" || strings.Contains(name, "/") {
 			err = exit.Usagef("invalid object %q: use KIND/NAME, with -n NAMESPACE", text)
 		}
 	}
-	return history.Query{Since: since, Objects: s.matches, Scratch: s.scratch.Dir}, err
+	if slices.Contains(scope.Names, "") { // a whole kind
+		scope.Names = nil
+	}
+	return history.Query{Since: since, Objects: s.matches, Scope: scope, WholeNamespace: s.namespace != "" && len(s.objects) == 0, Scratch: s.scratch.Dir}, err
 }
 
 func (s changeSelection) matches(r worklist.Ref) bool {

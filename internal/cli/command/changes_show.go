@@ -20,14 +20,14 @@ const maxChangeLines, maxChangeRunes = 8, 100
 
 // changeRow is one change of the list.
 type changeRow struct {
-	id, group, by, what string
-	at                  time.Time
-	lines               []string
+	id, group, groupName, by, what string
+	at                             time.Time
+	lines                          []string
 }
 
 func changeRows(ui *console.UI, all []changes.Change) (rows []changeRow) {
 	for _, c := range all {
-		r := changeRow{c.ID, c.Group, cmp.Or(c.By(), "?"), c.Text().In(ui.Language()), c.At, fieldLines(ui, c.Fields)}
+		r := changeRow{c.ID, c.Group, c.GroupName, cmp.Or(c.By(), "?"), c.Text().In(ui.Language()), c.At, fieldLines(ui, c.Fields)}
 		if !c.Unknown.IsZero() {
 			r.lines = []string{ui.Sprintf("cannot be undone: %s", c.Unknown)}
 		}
@@ -79,7 +79,7 @@ func writeChangeRows(ui *console.UI, w io.Writer, rows []changeRow) {
 			at = r.at.Local().Format(layout)
 		}
 		if r.group != "" && (i == 0 || rows[i-1].group != r.group) {
-			line(r.group, at, r.by, ui.Sprintf("group:"))
+			line(r.group, at, r.by, strings.TrimSpace(ui.Sprintf("group:")+" "+r.groupName))
 		}
 		if r.group != "" {
 			r.id, r.what = " "+r.id, "  "+r.what

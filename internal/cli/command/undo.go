@@ -30,6 +30,7 @@ type undoOptions struct {
 	ids                          []string
 	conflict                     string
 	allowDelete, restart, dryRun bool
+	wait                         time.Duration
 	approval                     caserun.Approval
 }
 
@@ -40,14 +41,16 @@ func Undo(sess *session.Session) *cobra.Command {
 		Use:   "undo [ID … | KIND/NAME …]",
 		Short: "Undo changes to Kubernetes objects",
 		Long: `Undo the changes or groups with these IDs from "salvor cluster changes", or all changes
-to some objects since a time. Only the fields of those changes are reverted, so later
-edits of other fields stay. Deleted objects are recreated. A created object is deleted
-only if you name the ID of its creation, or add --allow-delete.
+to some objects or in a namespace since a time. Only the fields of those changes are
+reverted, so later edits of other fields stay. Deleted objects are recreated. A created
+object is deleted only if you name the ID of its creation, or add --allow-delete.
 
 The plan comes from a server-side dry run. It is shown for approval and saved as a case,
-so "salvor case resume" and "salvor case rollback" work on it.`,
+so "salvor case resume" and "salvor case rollback" work on it. The exit code is 13 if
+the affected workloads do not become ready.`,
 		Example: `  salvor undo 3f9a1c2e 77b0d415
   salvor undo deploy/web -n shop --since 15:04
+  salvor undo -n shop --since 10m
   salvor undo --rewind CASE`,
 	}
 	o.observe.AddClusterFlags(c)
@@ -58,7 +61,8 @@ so "salvor case resume" and "salvor case rollback" work on it.`,
 	flagSet.StringVar(&o.rewind, "rewind", "", "apply again the changes that the restore or downgrade of this `CASE` took away: all of them, or the selected ones")
 	flagSet.StringVar(&o.conflict, "conflict", "", "what to do with a field that was changed again: skip or replace (default: ask)")
 	flagSet.BoolVar(&o.allowDelete, "allow-delete", false, "delete the objects that were created, and recreate those in which an immutable field must change")
-	flagSet.BoolVar(&o.restart, "restart", false, "restart the pods that read a reverted ConfigMap or Secret only when they start")
+	flagSet.BoolVar(&o.restart, "restart", true, "restart the pods that read a reverted ConfigMap or Secret only when they start")
+	flagSet.DurationVar(&o.wait, "wait", 5*time.Minute, "how long to wait for the workloads to become ready")
 	flagSet.BoolVar(&o.dryRun, "dry-run", false, "show what would be undone without changing anything")
 	o.approval.AddFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -86,12 +90,12 @@ func (o *undoOptions) parse(args []string) error {
 		}
 	}
 	switch {
-	case len(args) == 0 && o.rewind == "":
+	case len(args) == 0 && o.rewind == "" && o.namespace == "":
 		return i18n.WithHint(exit.Usagef("no changes specified"), hint)
 	case len(o.ids) > 0 && (len(o.objects) > 0 || o.namespace != ""):
 		return exit.Usagef("IDs cannot be combined with KIND/NAME or -n")
-	case len(o.objects) > 0 && o.since == "" && o.rewind == "":
-		return i18n.WithHint(exit.Usagef("KIND/NAME needs --since TIME"), hint)
+	case len(o.ids) == 0 && o.since == "" && o.rewind == "":
+		return i18n.WithHint(exit.Usagef("KIND/NAME and -n need --since TIME"), hint)
 	case !slices.Contains([]recreate.Conflict{"", recreate.Skip, recreate.Replace}, recreate.Conflict(o.conflict)):
 		return exit.Usagef("invalid --conflict %s: use skip or replace", o.conflict)
 	}
@@ -104,11 +108,12 @@ const longSearch = 24 * time.Hour
 
 // request finds the selected changes.
 func (o *undoOptions) request(ctx context.Context, sess *session.Session, fleet *rpc.Fleet) (undo.Request, error) {
-	r := undo.Request{Chosen: map[string]bool{}, Overwrite: o.conflict == string(recreate.Replace), AllowDelete: o.allowDelete, Restart: o.restart}
+	r := undo.Request{Chosen: map[string]bool{}, Overwrite: o.conflict == string(recreate.Replace), AllowDelete: o.allowDelete, Restart: o.restart, Wait: o.wait}
 	q, err := o.query()
 	if err != nil {
 		return r, err
 	}
+	q.WithoutFields = true
 	l, err := o.read(ctx, sess, fleet, q)
 	isMissing := func(id string) bool { return len(changes.Find(l.Changes, id)) == 0 }
 	if err == nil && q.Since.IsZero() && o.rewind == "" && slices.ContainsFunc(o.ids, isMissing) {
@@ -190,7 +195,7 @@ func runUndo(ctx context.Context, sess *session.Session, o *undoOptions) error {
 			if preview, err = o.preview(ctx, sess.UI, fleet, r); err != nil || o.dryRun {
 				return p, err
 			}
-			if len(preview.Objects) == 0 && len(preview.Skipped) > 0 {
+			if len(preview.Objects) == 0 && len(preview.Skipped)+len(preview.Conflicts) > 0 {
 				return p, i18n.Errorf("%w: none of the changes can be undone", plan.ErrRefused)
 			}
 			return preview.Plan(fleet.Config, staged)
@@ -224,11 +229,6 @@ func (o *undoOptions) preview(ctx context.Context, ui *console.UI, fleet *rpc.Fl
 			p, err = undo.DryRun(ctx, fleet, r)
 		}
 	}
-	if err == nil && len(p.Stale) > 0 && !r.Restart && canAsk {
-		if r.Restart, err = askAboutRestart(ctx, ui, p); err == nil && r.Restart {
-			p, err = undo.DryRun(ctx, fleet, r)
-		}
-	}
 	if err == nil {
 		showUndoPreview(ui, ui.Err, p, r.Restart)
 	}
@@ -244,9 +244,4 @@ func askAboutConflicts(ctx context.Context, ui *console.UI, canAsk bool) (overwr
 		err = i18n.WithHint(console.ErrDeclined, "to keep the later edits, add --conflict skip; to overwrite them, add --conflict replace")
 	}
 	return overwrite, err
-}
-
-func askAboutRestart(ctx context.Context, ui *console.UI, p undo.Preview) (bool, error) {
-	answer, err := ui.Ask(ctx, i18n.Textf("The pods of %s keep the current values until they restart. Restart them? Type yes or no: ", objectNames(p.Stale)))
-	return console.Confirms(answer, "yes") || console.Confirms(answer, "y"), err
 }

@@ -39,7 +39,10 @@ func showUndoPreview(ui *console.UI, w io.Writer, p undo.Preview, restarts bool)
 		writeIndented(w, "", []string{ui.Sprintf("Nothing to write for: %s", objectNames(p.Unchanged)), ""})
 	}
 	if len(p.Stale) > 0 && !restarts {
-		writeIndented(w, "", []string{ui.Sprintf("The pods of %s keep the current values until they restart. To restart them with the undo, add --restart.", objectNames(p.Stale)), ""})
+		writeIndented(w, "", []string{ui.Sprintf("The pods of %s keep the current values until they restart.", objectNames(p.Stale)), ""})
+	}
+	for _, note := range p.Notes {
+		writeIndented(w, "", []string{note.In(ui.Language()), ""})
 	}
 }
 
@@ -50,6 +53,9 @@ func showOutcomes(ui *console.UI, w io.Writer, head string, all []undo.Outcome) 
 	fmt.Fprintln(w, head)
 	for _, o := range all {
 		writeIndented(w, "  ", []string{outcomeText(o).In(ui.Language())})
+		if !o.Destroys.IsZero() {
+			writeIndented(w, "    ", []string{ui.Sprintf("This DELETES %s.", o.Destroys)})
+		}
 		writeIndented(w, "    ", append(fieldLines(ui, o.Fields), ui.TranslateAll(o.Notes)...))
 	}
 	fmt.Fprintln(w)

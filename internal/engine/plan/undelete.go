@@ -32,6 +32,11 @@ type ObjectRestore struct {
 	// Workloads must become ready within Wait.
 	Workloads []worklist.Ref
 	Wait      cluster.Duration
+	// ReplacesPods lets the wait delete the outdated pods that their controllers keep, of those in Restarted also the ready ones.
+	ReplacesPods bool
+	Restarted    []worklist.Ref
+	// Destroyed names the data that Kubernetes deletes because of the writes.
+	Destroyed []i18n.Text
 	// Omitted lists the requested objects that cannot be restored.
 	Omitted []string
 	// Unproven says why the objects cannot be trusted, if their source has failed its checksum.
@@ -51,16 +56,20 @@ func (r ObjectRestore) keepsPaused() bool { return r.Paused > 0 && len(r.Omitted
 // Undelete returns a plan that restores objects through the API server on host. Their contents must be
 // copied to that host first.
 func Undelete(cfg cluster.Config, host string, r ObjectRestore, caseName string) (Plan, error) {
-	return Compose(TaskUndelete, cfg, caseName, r.steps(cfg, host, caseName), r.warnings()...)
+	return r.plan(TaskUndelete, cfg, host, caseName)
 }
 
-// Undo is Undelete for the objects of an undo. destroyed names those whose data is deleted with them.
-func Undo(cfg cluster.Config, host string, r ObjectRestore, destroyed []string, caseName string) (Plan, error) {
-	p, err := Compose(TaskUndo, cfg, caseName, r.steps(cfg, host, caseName), r.warnings()...)
-	if err != nil || len(destroyed) == 0 {
+// Undo is Undelete for the objects of an undo.
+func Undo(cfg cluster.Config, host string, r ObjectRestore, caseName string) (Plan, error) {
+	return r.plan(TaskUndo, cfg, host, caseName)
+}
+
+func (r ObjectRestore) plan(task Task, cfg cluster.Config, host, caseName string) (Plan, error) {
+	p, err := Compose(task, cfg, caseName, r.steps(cfg, host, caseName), r.warnings()...)
+	if err != nil || len(r.Destroyed) == 0 {
 		return p, err
 	}
-	amount := cluster.Unknown[int64]("the plan deletes %s with any data that it holds or manages, which no rollback brings back", strings.Join(destroyed, ", "))
+	amount := cluster.Unknown[int64]("the plan deletes %s, which no rollback brings back", i18n.Join(r.Destroyed, "; "))
 	p.Loss = selection.Loss{Revisions: amount, Objects: amount}
 	return p.sealed()
 }
@@ -79,7 +88,8 @@ func (r ObjectRestore) steps(cfg cluster.Config, host, caseName string) []Step {
 		s.then(host, host, action.RebindClaims{Claims: r.Rebindings, Manager: work.Manager})
 	}
 	if len(r.Workloads) > 0 {
-		s.then(host, host, action.AwaitWorkloads{Workloads: r.Workloads, Timeout: r.Wait})
+		s.then(host, host, action.AwaitWorkloads{Workloads: r.Workloads, Timeout: r.Wait, ReplacesPods: r.ReplacesPods, Restarted: r.Restarted})
+		s.steps[len(s.steps)-1].Optional = r.ReplacesPods // the writes are done, so it is for the verification to fail
 	}
 	return s.steps
 }
@@ -111,7 +121,7 @@ func (r ObjectRestore) warnings() []i18n.Text {
 		all = append(all, i18n.New(rebindsClaims,
 			"Data written since the PVCs were recreated stays on their current volumes, which are detached."))
 	}
-	if r.Overwritten > 0 {
+	if r.Overwritten > 0 && len(r.Destroyed) == 0 {
 		all = append(all, i18n.New(overwritesObjects, "Existing objects that are changed: %d. A rollback reverts them.", r.Overwritten))
 	}
 	return all

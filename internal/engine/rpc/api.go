@@ -74,6 +74,9 @@ func (f *Fleet) API(ctx context.Context, except ...string) (*Host, error) {
 			found <- h
 		}()
 	}
+	if len(servers) == 0 {
+		return nil, i18n.WithHint(i18n.Errorf("salvor.yaml lists no API server"), "this command works through one: run `salvor setup init` on a cluster with Kubernetes")
+	}
 	err := i18n.Errorf("none of the %d API {server|servers} in salvor.yaml responds; run `salvor diagnose` to find out why", len(servers))
 	for range servers {
 		select {

@@ -19,8 +19,9 @@ const (
 
 type historyParams struct {
 	request
-	Member string `json:"member,omitempty"`
-	Since  int64  `json:"since,omitempty"`
+	Member string        `json:"member,omitempty"`
+	Since  int64         `json:"since,omitempty"`
+	Scope  changes.Scope `json:"scope,omitzero"`
 	// From is a time on the host's clock.
 	From   time.Time `json:"from,omitzero"`
 	Writes bool      `json:"writes,omitempty"`
@@ -47,10 +48,10 @@ func serveAudited(_ context.Context, p historyParams, _ func(transport.Progress)
 }
 
 // Writes streams a member's writes since a time, as changes.SendWrites does. The stream's result is a changes.Reach.
-func (h *Host) Writes(ctx context.Context, cfg cluster.Config, member string, from time.Time) (Source, error) {
-	return h.stream(ctx, writesSource, historyParams{request: h.request(cfg), Member: member, From: from})
+func (h *Host) Writes(ctx context.Context, cfg cluster.Config, member string, from time.Time, scope changes.Scope) (Source, error) {
+	return h.stream(ctx, writesSource, historyParams{request: h.request(cfg), Member: member, From: from, Scope: scope})
 }
 
 func serveWrites(ctx context.Context, p historyParams, w io.Writer) (changes.Reach, error) {
-	return changes.SendWrites(ctx, p.Config, p.Member, p.From, w)
+	return changes.SendWrites(ctx, p.Config, p.Member, p.From, p.Scope, w)
 }

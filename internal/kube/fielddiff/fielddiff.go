@@ -135,8 +135,14 @@ func both[T any](f Field) (from, to T, ok bool) {
 	return from, to, (fromFits || f.From == nil) && (toFits || f.To == nil)
 }
 
+// maxItems is the length above which a list is a single value, because finding an item takes as long as the list.
+const maxItems = 500
+
 // items returns a step for each item of two lists, if one of the usual merge keys identifies them.
 func items(from, to []any) (steps []Step) {
+	if max(len(from), len(to)) > maxItems {
+		return nil
+	}
 	for _, key := range []string{"mountPath", "name", "containerPort", "port", "key", "ip"} {
 		a, b := names(from, key), names(to, key)
 		if len(a) != len(from) || len(b) != len(to) {

@@ -30,8 +30,12 @@ const (
 type Change struct {
 	// ID names the change for `salvor undo`.
 	ID string `json:"id"`
-	// Group is set if one command seems to have made several changes. `salvor undo` accepts it too.
-	Group string `json:"group,omitempty"`
+	// Group is set if one command seems to have made several changes in a namespace, and the list has all of
+	// them. `salvor undo` accepts it too. GroupName names the Helm release and its revision, if that is the command.
+	Group     string `json:"group,omitempty"`
+	GroupName string `json:"groupName,omitempty"`
+	// Command is like Group, but spans the namespaces.
+	Command string `json:"-"`
 	// At is when it happened. The time of a deletion is approximate.
 	At     time.Time    `json:"at"`
 	Action Action       `json:"action"`
@@ -54,31 +58,49 @@ type Change struct {
 	batch string
 	// exact is true if At comes from the object.
 	exact bool
+	// release is the Helm release that the object belongs to, if any.
+	release recreate.Release
+	// hint is set for a write that is no change, but explains others. Arrange removes it.
+	hint *hint
 }
 
 // Decrypt returns the plain form of a value that is encrypted at rest.
 type Decrypt func(key string, value []byte) ([]byte, error)
 
 // Interpret returns the change that a write made. It returns false if it is not by a user or a user's tool.
-func Interpret(w Write, decrypt Decrypt) (Change, bool) {
-	return interpret(w, decrypt, false)
+// describe also sets its Fields, if that is true of its object.
+func Interpret(w Write, decrypt Decrypt, describe func(worklist.Ref) bool) (Change, bool) {
+	return interpreter{decrypt: decrypt, describe: describe}.interpret(w)
+}
+
+// interpreter turns writes into changes.
+type interpreter struct {
+	decrypt  Decrypt
+	describe func(worklist.Ref) bool
+	// merged is true if any number of writes lie between two versions. ignored are field managers that count as no user.
+	merged  bool
+	ignored []string
 }
 
 // Between is Interpret for two versions with any number of writes between them. It leaves out the fields
 // that the control plane or one of the ignored field managers has set. Both versions have the same UID.
 func Between(w Write, ignored ...string) (Change, bool) {
-	return interpret(w, nil, true, ignored...)
+	return interpreter{merged: true, ignored: ignored}.interpret(w)
 }
 
-func interpret(w Write, decrypt Decrypt, merged bool, ignored ...string) (Change, bool) {
+func (in interpreter) interpret(w Write) (Change, bool) {
 	c, is := newChange(w)
 	if !is {
 		return c, false
 	}
 	var errs [2]error
-	c.before, errs[0] = decrypted(w.Key, w.Before, decrypt)
-	c.after, errs[1] = decrypted(w.Key, w.After, decrypt)
-	if place, _ := kube.Split(w.Key); isDerived(w.Key, c.before) || kube.DiffersOnlyInStatus(place.Resource, c.before, c.after) {
+	c.before, errs[0] = decrypted(w.Key, w.Before, in.decrypt)
+	c.after, errs[1] = decrypted(w.Key, w.After, in.decrypt)
+	if c.hint = hintOf(c); c.hint != nil && !in.merged {
+		c.ID = idOf(w, string(w.After))
+		return c, true
+	}
+	if c.hint = nil; isNoChange(w.Key, c.before, c.after) {
 		return c, false
 	}
 	before, after, err := c.versions()
@@ -97,6 +119,9 @@ func interpret(w Write, decrypt Decrypt, merged bool, ignored ...string) (Change
 		known = before
 	}
 	c.identify(w, known)
+	if release, isOfHelm := recreate.ReleaseOf(recreate.Object{Ref: c.Object, Body: known}); isOfHelm {
+		c.release = release
+	}
 	if recreate.Terminating(after) {
 		c.Action, c.after = Deleted, nil
 	}
@@ -105,9 +130,19 @@ func interpret(w Write, decrypt Decrypt, merged bool, ignored ...string) (Change
 	}
 	if c.Action == Deleted {
 		c.batch = string(Deleted)
-		return c, !isDerivedDeletion(recreate.Object{Ref: c.Object, Body: known}, ignored)
+		return c, !isDerivedDeletion(recreate.Object{Ref: c.Object, Body: known}, in.ignored)
 	}
-	return c, c.attribute(before, after, merged, ignored)
+	isChange := c.attribute(before, after, in)
+	if isChange && len(c.paths) > 0 && in.describe != nil && in.describe(c.Object) {
+		c.Fields = describe(c.Object, before, after, c.paths)
+	}
+	return c, isChange
+}
+
+// isNoChange recognizes most writes of controllers without decoding them.
+func isNoChange(key string, before, after []byte) bool {
+	place, _ := kube.Split(key)
+	return isDerived(key, before) || kube.DiffersOnlyInStatus(place.Resource, before, after)
 }
 
 func newChange(w Write) (Change, bool) {
@@ -174,13 +209,16 @@ func (c Change) versions() (before, after map[string]any, err error) {
 }
 
 // attribute finds the fields and the writer of a creation or an edit, and reports whether that is a user.
-func (c *Change) attribute(before, after map[string]any, merged bool, ignored []string) bool {
+func (c *Change) attribute(before, after map[string]any, in interpreter) bool {
 	o := recreate.Object{Ref: c.Object, Body: after}
-	isUser := func(w writer) bool { return !w.isController(o) && !slices.Contains(ignored, w.manager) }
+	isUser := func(w writer) bool { return !w.isController(o) && !slices.Contains(in.ignored, w.manager) }
 	var by writer
+	leftNoTrace := false
 	switch {
 	case c.Action == Created:
 		by = creator(after, isUser)
+	case before == nil && c.At.Sub(lastWritten(after)) >= maxDelay: // only a scaling or a removal of fields records no time
+		leftNoTrace = len(writers(after)) > 0
 	case before == nil:
 		by = newestWriter(after)
 	default:
@@ -189,7 +227,7 @@ func (c *Change) attribute(before, after map[string]any, merged bool, ignored []
 			w := writerOf(before, after, []fielddiff.Field{f})
 			// Any write after an upgrade stores the new defaults. A Secret's data has no owner if it came from stringData.
 			isNewDefault := f.From == nil && w.manager == "" && len(writers(after)) > 0 && c.Object.Kind != "Secret"
-			return isNewDefault || merged && !isUser(w)
+			return isNewDefault || in.merged && !isUser(w)
 		})
 		for _, f := range fields {
 			c.paths = append(c.paths, f.Path)
@@ -197,12 +235,20 @@ func (c *Change) attribute(before, after map[string]any, merged bool, ignored []
 		by = writerOf(before, after, fields)
 	}
 	wroteThen := c.At.Sub(by.at) < maxDelay
-	if !by.at.IsZero() && (before != nil || wroteThen || c.Action == Created) {
+	if c.isPlausible(by.at, in.merged) && (before != nil || wroteThen || c.Action == Created) {
 		c.At, c.exact = by.at, true
 	}
 	c.Manager, c.batch = by.manager, by.batch(o)
-	hasEffect := c.Action == Created || len(c.paths) > 0 || before == nil && c.exact
+	hasEffect := c.Action == Created || len(c.paths) > 0 || before == nil && c.exact || leftNoTrace
 	return hasEffect && isUser(by) && !isBookkeeping(o, c.Action)
+}
+
+// isPlausible reports whether the write can have happened at the time that its object claims. A client may set that
+// time, and a restored object has its old ones. Only the end of the period between two versions is known.
+func (c *Change) isPlausible(claimed time.Time, merged bool) bool {
+	const tolerance = time.Minute
+	late := claimed.Sub(c.At)
+	return !claimed.IsZero() && late <= tolerance && (merged || late >= -tolerance)
 }
 
 // maxDelay is how much later than a write its source may date it.

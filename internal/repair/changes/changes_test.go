@@ -14,7 +14,7 @@ import (
 )
 
 func TestTrackerDropsFailedRequests(t *testing.T) {
-	tracker := NewTracker(func(w walstream.Write) (Prior, error) { return Prior{[]byte("stored"), w.Guard != 5}, nil })
+	tracker := NewTracker(Scope{}, func(w walstream.Write) (Prior, error) { return Prior{[]byte("stored"), w.Guard != 5}, nil })
 	var got []string
 	for _, r := range []struct {
 		guard int64
@@ -89,7 +89,7 @@ func TestDistinguishKeepsTheNewestID(t *testing.T) {
 func TestControllersAccountsAreLeftOut(t *testing.T) {
 	for name, want := range map[string]bool{"job-controller": false, "token-cleaner": false, "deployer": true} {
 		account := `{"apiVersion":"v1","kind":"ServiceAccount","metadata":{"namespace":"kube-system","name":"` + name + `"}}`
-		if _, listed := Interpret(Write{Key: "/registry/serviceaccounts/kube-system/" + name, After: []byte(account)}, nil); listed != want {
+		if _, listed := Interpret(Write{Key: "/registry/serviceaccounts/kube-system/" + name, After: []byte(account)}, nil, nil); listed != want {
 			t.Errorf("the creation of %s is listed: %v, want %v", name, listed, want)
 		}
 	}
@@ -101,7 +101,7 @@ func FuzzInterpret(f *testing.F) {
 	f.Add([]byte("k8s\x00"), []byte("null"))
 	f.Add([]byte(`{"metadata":1}`), []byte(`{}`))
 	f.Fuzz(func(t *testing.T, before, after []byte) {
-		c, is := Interpret(Write{Key: "/registry/example.com/widgets/shop/a", Before: before, After: after, Replaces: 5}, nil)
+		c, is := Interpret(Write{Key: "/registry/example.com/widgets/shop/a", Before: before, After: after, Replaces: 5}, nil, nil)
 		if !is || !c.Unknown.IsZero() || c.Action != Changed {
 			return
 		}

@@ -27,7 +27,10 @@ type Field struct {
 
 // Describe sets the Fields of an edit.
 func (c *Change) Describe() {
-	if before, after, err := c.versions(); err == nil && len(c.paths) > 0 {
+	if len(c.paths) == 0 || c.Fields != nil {
+		return
+	}
+	if before, after, err := c.versions(); err == nil {
 		c.Fields = describe(c.Object, before, after, c.paths)
 	}
 }

@@ -30,12 +30,12 @@ type Reach struct {
 
 // SendWrites encodes as JSON each Write since a time that may be a user's change. They come from the WAL of a
 // member on this host, or else from its history. The member may be stopped. The output contains secrets.
-func SendWrites(ctx context.Context, cfg cluster.Config, member string, since time.Time, out io.Writer) (Reach, error) {
+func SendWrites(ctx context.Context, cfg cluster.Config, member string, since time.Time, scope Scope, out io.Writer) (Reach, error) {
 	m, ok := cfg.Member(member)
 	if !ok {
 		return Reach{}, i18n.Errorf("member %q is not in the configuration", member)
 	}
-	r := &memberReader{since: since.Add(-time.Minute), out: json.NewEncoder(out)} // its clock is a lower bound
+	r := &memberReader{scope: scope, since: since.Add(-time.Minute), out: json.NewEncoder(out)} // its clock is a lower bound
 	applied, liveErr := r.connect(ctx, m, cfg.ForHost(m.Host).Client)
 	if r.reach.Live = liveErr == nil; r.reach.Live {
 		defer r.client.Close()
@@ -53,6 +53,7 @@ func SendWrites(ctx context.Context, cfg cluster.Config, member string, since ti
 }
 
 type memberReader struct {
+	scope Scope
 	since time.Time
 	out   *json.Encoder
 	sent  bool
@@ -97,7 +98,7 @@ func (r *memberReader) readWAL(ctx context.Context, dir string, applied walstrea
 			return err
 		}
 		if entries[0].Index != next || tracker == nil { // the member has skipped entries, and received a snapshot
-			tracker, r.reach.From = NewTracker(func(w walstream.Write) (Prior, error) { return r.prior(ctx, w) }), time.Time{}
+			tracker, r.reach.From = NewTracker(r.scope, func(w walstream.Write) (Prior, error) { return r.prior(ctx, w) }), time.Time{}
 		}
 		next = entries[len(entries)-1].Index + 1
 		for _, e := range entries {
@@ -150,7 +151,7 @@ func (r *memberReader) prior(ctx context.Context, w walstream.Write) (Prior, err
 func (r *memberReader) readHistory(ctx context.Context) error {
 	_, err := r.client.History(ctx, 1, func(c etcd.Change) error {
 		r.advance(c.Key, c.Value)
-		if !isTracked(c.Key) || isDerived(c.Key, c.Value) {
+		if !r.scope.Has(c.Key) || isDerived(c.Key, c.Value) {
 			return nil
 		}
 		w := Write{Key: c.Key, After: c.Value, At: r.now}
@@ -197,10 +198,8 @@ func (r *memberReader) send(w Write) error {
 	if r.now.Before(r.since) {
 		return nil
 	}
-	if !kube.IsEncrypted(w.Before) && !kube.IsEncrypted(w.After) {
-		if _, isChange := interpret(w, nil, false); !isChange {
-			return nil
-		}
+	if place, _ := kube.Split(w.Key); place.Resource != autoscalers && isNoChange(w.Key, w.Before, w.After) {
+		return nil
 	}
 	r.sent = true
 	return r.out.Encode(w)

@@ -1,14 +1,11 @@
 package changes
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/repair/deletions"
-	"github.com/salvor-project/salvor/internal/repair/recreate"
-	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
 // Merge combines two sources that overlap. Each has its changes in the order of the writes, and so has the result.
@@ -64,14 +61,10 @@ func SortByTime(all []Change) {
 	slices.SortStableFunc(all, func(a, b Change) int { return a.At.Compare(b.At) })
 }
 
-// groupGap is the longest pause within one command.
-const groupGap = 5 * time.Second
-
-// groupPrefix starts the ID of a group. The rest is the ID of its first change.
-const groupPrefix = "g"
-
-// Arrange fits the approximate times between the exact ones, and sets the groups. all is oldest first.
-func Arrange(all []Change) {
+// Arrange fits the approximate times between the exact ones, sets the groups, and removes what is no user's
+// change. all is oldest first.
+func Arrange(all []Change) []Change {
+	all = withoutAutoscaling(all)
 	var bound time.Time
 	for i, c := range slices.Backward(all) {
 		if c.exact {
@@ -85,45 +78,7 @@ func Arrange(all []Change) {
 			all[i].At = all[i-1].At
 		}
 	}
-	group(all)
-}
-
-func group(all []Change) {
-	first, members := 0, map[worklist.Need]bool{}
-	deletedNamespaces := map[string]int{}
-	join := func(i, first int) {
-		all[first].Group = cmp.Or(all[first].Group, groupPrefix+all[first].ID)
-		all[i].Group = all[first].Group
-	}
-	for i, c := range all {
-		if at, isEmptied := deletedNamespaces[c.Object.Namespace]; isEmptied && c.Action == Deleted {
-			join(i, at)
-			continue
-		}
-		if c.Object.Group == "" && c.Object.Kind == "Namespace" {
-			if delete(deletedNamespaces, c.Object.Name); c.Action == Deleted {
-				deletedNamespaces[c.Object.Name] = i
-			}
-		}
-		if i > 0 && c.continues(all[first], all[i-1]) && !members[c.Object.ID()] {
-			join(i, first)
-		} else {
-			first, members = i, map[worklist.Need]bool{}
-		}
-		members[c.Object.ID()] = true
-	}
-}
-
-// continues reports whether c can be from the command that made first and previous. Helm deletes objects at the
-// end of an upgrade, and those deletions have no writer.
-func (c Change) continues(first, previous Change) bool {
-	sameCommand := c.batch == first.batch || c.Action == Deleted && c.helmBatch() == first.batch
-	return first.batch != "" && sameCommand && c.At.Sub(previous.At) <= groupGap
-}
-
-func (c Change) helmBatch() string {
-	before, _, _ := c.versions()
-	return writer{manager: "helm"}.batch(recreate.Object{Ref: c.Object, Body: before})
+	return group(all)
 }
 
 // IsID reports whether a text has the form of the ID of a change or a group.

@@ -31,12 +31,29 @@ type Prior struct {
 	Rejects bool
 }
 
+// Scope selects keys before their values are decoded. The zero value selects all.
+type Scope struct {
+	// Namespace also selects the cluster-scoped objects, which may belong to a Helm release in it.
+	Namespace string `json:"namespace,omitempty"`
+	// Names also selects the autoscalers, which tell who has scaled an object.
+	Names []string `json:"names,omitempty"`
+}
+
+// Has reports whether a key is in the scope, and is of an object that users may change.
+func (s Scope) Has(key string) bool {
+	place, isObject := kube.Split(key)
+	isInNamespace := s.Namespace == "" || place.Namespace == "" || place.Namespace == s.Namespace
+	isNamed := len(s.Names) == 0 || slices.Contains(s.Names, place.Name) || place.Resource == autoscalers
+	return isObject && isInNamespace && isNamed && !kube.IsRoutine(key)
+}
+
 // Tracker follows a raft log, which has requests instead of results. It keeps the last value of each object
 // that users may change.
 type Tracker struct {
 	// Ranges are the deletions of key ranges, which bypass the API server.
 	Ranges []walstream.Write
 
+	scope Scope
 	prior func(walstream.Write) (Prior, error)
 	keys  map[string]tracked
 }
@@ -48,9 +65,9 @@ type tracked struct {
 	exists, derived bool
 }
 
-// NewTracker returns a Tracker that calls prior for the first write to each key.
-func NewTracker(prior func(walstream.Write) (Prior, error)) *Tracker {
-	return &Tracker{prior: prior, keys: map[string]tracked{}}
+// NewTracker returns a Tracker that calls prior for the first write to each key in a scope.
+func NewTracker(scope Scope, prior func(walstream.Write) (Prior, error)) *Tracker {
+	return &Tracker{scope: scope, prior: prior, keys: map[string]tracked{}}
 }
 
 // Add takes the log's next request. It returns false if the request failed, or cannot be a user's change.
@@ -60,7 +77,7 @@ func (t *Tracker) Add(w walstream.Write, at time.Time) (Write, bool, error) {
 		return Write{}, false, nil
 	}
 	key := string(w.Key)
-	if !isTracked(key) {
+	if !t.scope.Has(key) {
 		return Write{}, false, nil
 	}
 	last, seen := t.keys[key]
@@ -109,10 +126,7 @@ func (t *Tracker) deleteRange(w walstream.Write) {
 	}
 }
 
-func isTracked(key string) bool {
-	_, isObject := kube.Split(key)
-	return isObject && !kube.IsRoutine(key)
-}
+func isTracked(key string) bool { return Scope{}.Has(key) }
 
 // isDerived recognizes the objects that controllers write most often, without decoding them in full.
 func isDerived(key string, value []byte) bool {

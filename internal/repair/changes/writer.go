@@ -56,12 +56,20 @@ func newestWriter(body map[string]any) (newest writer) {
 			newest = w
 		}
 	}
-	for _, e := range edit.List(body, "metadata", "managedFields") {
-		if at, _ := time.Parse(time.RFC3339, edit.Text(e, "time")); at.After(newest.at) {
-			return writer{}
-		}
+	if lastWritten(body).After(newest.at) {
+		return writer{}
 	}
 	return newest
+}
+
+// lastWritten returns the latest time that any field manager has recorded, also for the status.
+func lastWritten(body map[string]any) (last time.Time) {
+	for _, e := range edit.List(body, "metadata", "managedFields") {
+		if at, _ := time.Parse(time.RFC3339, edit.Text(e, "time")); at.After(last) {
+			last = at
+		}
+	}
+	return last
 }
 
 // writerOf returns who changed some fields: their owner, or else the one whose entry has a new time.
@@ -96,7 +104,8 @@ func owns(set map[string]any, path fielddiff.Path) bool {
 	}
 	step := path[0]
 	for name, part := range set {
-		isItem := strings.HasPrefix(name, "k:") && strings.Contains(strings.ReplaceAll(name, `"`, ""), step.Key+":"+step.Name)
+		keys, isItem := strings.CutPrefix(name, "k:")
+		isItem = isItem && slices.Contains(strings.Split(strings.Trim(strings.ReplaceAll(keys, `"`, ""), "{}"), ","), step.Key+":"+step.Name)
 		if matches := step.Key == "" && name == "f:"+step.Name || step.Key != "" && isItem; matches {
 			if below := edit.Map(part); len(below) == 0 || owns(below, path[1:]) {
 				return true
@@ -127,12 +136,14 @@ func (w writer) isController(o recreate.Object) bool {
 func (w writer) batch(o recreate.Object) string {
 	switch release, _ := recreate.ReleaseOf(o); {
 	case w.manager == "helm":
-		return "helm " + release.Namespace + "/" + release.Name
+		return helmBatch(release)
 	case w.operation == "Apply", isSalvor(w.manager), slices.Contains([]string{"kubectl-client-side-apply", "argocd-controller", "kubeadm"}, w.manager):
 		return w.manager
 	}
 	return ""
 }
+
+func helmBatch(r recreate.Release) string { return "helm " + r.Namespace + "/" + r.Name }
 
 // revertWriters returns the managedFields of live as they would be without a change. Otherwise the next
 // server-side apply would conflict with the writer of the change, or keep a field that it no longer lists.

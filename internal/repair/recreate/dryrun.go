@@ -1,6 +1,7 @@
 package recreate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -33,6 +34,8 @@ type Question struct {
 	Objects []Object `json:"objects"`
 	// Coming are the objects to be created that Objects refer to, including those in other batches.
 	Coming []worklist.Ref `json:"coming"`
+	// Gates are the CRDs, webhooks and policies that are changed first. A dry run cannot show what they will admit.
+	Gates []worklist.Ref `json:"gates,omitempty"`
 	// Gone are the PVCs, as NAMESPACE/NAME, that do not get their volumes back.
 	Gone []string `json:"gone,omitempty"`
 	// Blocked are the objects of earlier batches that others need, and that cannot be created now.
@@ -57,6 +60,8 @@ type Tried struct {
 	DetailText i18n.Text `json:"detailText,omitzero"`
 	// Notes are what the operator should know about the object.
 	Notes []i18n.Text `json:"notes,omitempty"`
+	// Destroys names the data that Kubernetes deletes because of the write.
+	Destroys i18n.Text `json:"destroys,omitzero"`
 	// Differences are the changes to an existing object.
 	Differences []Difference `json:"differences,omitempty"`
 	Dependency  bool         `json:"beneath,omitempty"`
@@ -163,7 +168,14 @@ func (t *dryRun) cancel(n worklist.Need) {
 // evaluate converts an object if necessary, tries it, and checks what it needs in order to work.
 func (t *dryRun) evaluate(ctx context.Context, o *Object) (Tried, error) {
 	if o.Intent != "" {
-		return t.tryEdit(ctx, *o)
+		out, err := t.tryEdit(ctx, *o)
+		if out.Why == WhyRefused {
+			out = t.behindGates(*o, out)
+		}
+		if out.Change != "" {
+			out.Destroys = EditOf(o.Body).Consequences(o.Ref, out.Change).Destroys
+		}
+		return out, err
 	}
 	if !o.Unreadable.IsZero() {
 		if o.Dependency {
@@ -178,6 +190,9 @@ func (t *dryRun) evaluate(ctx context.Context, o *Object) (Tried, error) {
 	}
 	wasDefault := t.Mode.Relocates() && !o.Named && dropDefault(*o)
 	out, err := t.try(ctx, *o)
+	if out.Why == WhyRefused {
+		out = t.behindGates(*o, out)
+	}
 	if wasDefault && out.Change != "" {
 		out.Notes = append(out.Notes, i18n.Textf("was the source's default, but does not become this cluster's"))
 	}
@@ -196,6 +211,22 @@ func (t *dryRun) evaluate(ctx context.Context, o *Object) (Tried, error) {
 		err = t.checkRelease(ctx, *o, &out)
 	}
 	return out, err
+}
+
+// behindGates accepts a rejected object if the same plan first changes what may have rejected it.
+func (t *dryRun) behindGates(o Object, rejected Tried) Tried {
+	for _, gate := range t.Gates {
+		isItsDefinition := o.Custom() && gate.ID() == o.Definition().ID()
+		isByAdmission := strings.Contains(rejected.Detail, "webhook") || strings.Contains(rejected.Detail, "AdmissionPolicy")
+		if gate.ID() != o.ID() && (isItsDefinition || gate.IsAdmission() && isByAdmission) {
+			change := cmp.Or(o.Intent, worklist.Created)
+			if change == worklist.Recreated {
+				change = worklist.Edited
+			}
+			return Tried{Change: change, Body: o.Body, Notes: []i18n.Text{i18n.Textf("could not be tested with a dry run, because %s must be changed first", gate.String())}}
+		}
+	}
+	return rejected
 }
 
 func skipped(why Why, detail string) Tried { return Tried{Why: why, Detail: detail} }

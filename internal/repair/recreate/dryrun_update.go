@@ -87,6 +87,7 @@ func (t *dryRun) tryChange(ctx context.Context, o Object, live map[string]any, c
 	if out.Differences = Differences(o.Ref, live, after); len(out.Differences) == 0 {
 		return Tried{Why: WhySame}, nil
 	}
+	out.Destroys = ConsequencesOf(o.Ref, live, after).Destroys
 	if note, managed := GitOpsNote(live); managed {
 		out.Notes = append(out.Notes, note)
 	}

@@ -34,8 +34,17 @@ func (e Edit) IsFor(live map[string]any) bool {
 	return edit.Text(live, "metadata", "uid") == edit.Text(e.From, "metadata", "uid")
 }
 
+// Consequences judges the edit if it is made in a way: in place, by a deletion, or by a deletion and a creation.
+func (e Edit) Consequences(r worklist.Ref, how worklist.Change) Consequences {
+	c := ConsequencesOf(r, e.From, e.To)
+	if how == worklist.Recreated {
+		c = Consequences{Destroys: deletedWith(r, e.From), StartsPods: r.BecomesReady()}
+	}
+	return c
+}
+
 // Managers returns the field managers to set afterwards, if any.
-func (e Edit) Managers() []any { return managersToRestore(e.To) }
+func (e Edit) Managers() []any { return ManagersToRestore(e.To) }
 
 // On returns the edited live object, and the paths of the fields that others have changed since the plan.
 func (e Edit) On(live map[string]any) (body map[string]any, conflicts []string) {
@@ -53,8 +62,8 @@ func (e Edit) fields() []fielddiff.Field {
 	return fielddiff.Diff(from, to)
 }
 
-// unchangedIn returns the paths of the edited fields that still have their old value in the result of the write.
-func (e Edit) unchangedIn(result map[string]any) (paths []string) {
+// UnchangedIn returns the paths of the edited fields that still have their old value in the result of the write.
+func (e Edit) UnchangedIn(result map[string]any) (paths []string) {
 	for _, f := range e.fields() {
 		if f.Fits(result) {
 			paths = append(paths, f.Path.String())
@@ -94,7 +103,7 @@ func (t *dryRun) tryEdit(ctx context.Context, o Object) (Tried, error) {
 	drop(body, "metadata", "resourceVersion") // its status may have changed since
 	options := client.WriteOptions{Manager: t.Manager, Dry: true}
 	after, err := t.replaceLatest(ctx, o.Ref, body, options)
-	if paths := e.unchangedIn(after); err == nil && len(paths) > 0 {
+	if paths := e.UnchangedIn(after); err == nil && len(paths) > 0 {
 		return refused(i18n.Textf("an admission webhook or policy sets %s again: change that first", strings.Join(paths, ", "))), nil
 	}
 	for !isImmutable(err) {

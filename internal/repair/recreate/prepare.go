@@ -14,7 +14,7 @@ import (
 func Prepare(o Object) {
 	importSnapshot(o)
 	removeRestorePause(o) // the source may be from the middle of another restore
-	status, managers := o.Body["status"], managersToRestore(o.Body)
+	status, managers := o.Body["status"], ManagersToRestore(o.Body)
 	Clean(o)
 	adapt(o)
 	reinstateRelease(o)
@@ -32,9 +32,9 @@ func Prepare(o Object) {
 	}
 }
 
-// managersToRestore returns the field managers of an object that Helm or server-side apply manages.
+// ManagersToRestore returns the field managers of an object that Helm or server-side apply manages.
 // If Salvor owned its fields, their next change would fail with a conflict.
-func managersToRestore(body map[string]any) (kept []any) {
+func ManagersToRestore(body map[string]any) (kept []any) {
 	isApplied := false
 	for _, e := range edit.List(body, "metadata", "managedFields") {
 		if edit.Text(e, "subresource") != "status" && !IsOwnManager(e) {

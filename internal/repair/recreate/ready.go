@@ -32,10 +32,7 @@ func (a *API) Unready(ctx context.Context, workloads []worklist.Ref) (problems [
 }
 
 func whyUnready(o Object) i18n.Text {
-	count := func(path ...string) int {
-		n, _ := number(edit.Get(o.Body, path...))
-		return n
-	}
+	count := func(path ...string) int { return intAt(o.Body, path...) }
 	ready, wanted := count("status", "readyReplicas"), count("spec", "replicas")
 	switch {
 	case o.Body == nil:
@@ -49,6 +46,11 @@ func whyUnready(o Object) i18n.Text {
 		return i18n.Textf("its controller has not processed it")
 	case o.Is("apps/DaemonSet"):
 		ready, wanted = count("status", "numberReady"), count("status", "desiredNumberScheduled")
+		if !isOnDelete(o.Body) {
+			ready = min(ready, count("status", "updatedNumberScheduled"))
+		}
+	case o.Is("apps/StatefulSet") && !isOnDelete(o.Body):
+		ready = min(ready, count("status", "updatedReplicas")+partitionOf(o.Body))
 	case o.Is("apps/Deployment"): // the pods of the previous version do not count
 		ready = max(0, ready-count("status", "replicas")+count("status", "updatedReplicas"))
 	}

@@ -78,8 +78,8 @@ func undoCommand(form url.Values) ([]string, error) {
 	if conflict := form.Get("conflict"); conflict == "skip" || conflict == "replace" {
 		args = append(args, "--conflict="+conflict)
 	}
-	if form.Get("restart") != "" {
-		args = append(args, "--restart")
+	if form.Get("restart") == "no" {
+		args = append(args, "--restart=false")
 	}
 	return args, nil
 }

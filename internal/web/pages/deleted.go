@@ -13,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow"
-	"github.com/salvor-project/salvor/internal/workflow/history"
 	"github.com/salvor-project/salvor/internal/workflow/undelete"
 )
 
@@ -25,26 +24,23 @@ type deletedSection struct {
 	// A namespace is inspected less often, because its dry run has a request for each object in it.
 	objects, namespaces *page.Cache[undelete.Inspection]
 	// A list of changes may have to download a backup.
-	changeLists *page.Cache[history.List]
 }
 
 // Deleted returns the list of the deleted objects in etcd's history or in a backup, with a comparison and a dry
 // run for each. It also lists all changes to objects, for an undo.
 func Deleted(loader *page.Loader) page.Section {
 	s := deletedSection{
-		backups:     page.NewCache[[]backup.Candidate](loader, page.CacheLimits{Interval: time.Minute, Entries: 16, Loads: 4}),
-		history:     page.NewCache[undelete.Listing](loader, page.CacheLimits{Interval: 30 * time.Second, Entries: 8, Loads: 4}),
-		contents:    page.NewCache[undelete.Listing](loader, page.CacheLimits{Interval: time.Hour, Entries: 4, Loads: 1, Backoff: true}),
-		missing:     page.NewCache[undelete.Listing](loader, page.CacheLimits{Interval: 5 * time.Minute, Entries: 4, Loads: 1}),
-		excerpts:    page.NewCache[undelete.Excerpt](loader, page.CacheLimits{Interval: time.Hour, Entries: 8, Loads: 1, Backoff: true}),
-		objects:     page.NewCache[undelete.Inspection](loader, page.CacheLimits{Interval: 15 * time.Second, Entries: 32, Loads: 4}),
-		changeLists: page.NewCache[history.List](loader, page.CacheLimits{Interval: time.Minute, Entries: 4, Loads: 1, Backoff: true}),
-		namespaces:  page.NewCache[undelete.Inspection](loader, page.CacheLimits{Interval: time.Minute, Entries: 8, Loads: 2}),
+		backups:    page.NewCache[[]backup.Candidate](loader, page.CacheLimits{Interval: time.Minute, Entries: 16, Loads: 4}),
+		history:    page.NewCache[undelete.Listing](loader, page.CacheLimits{Interval: 30 * time.Second, Entries: 8, Loads: 4}),
+		contents:   page.NewCache[undelete.Listing](loader, page.CacheLimits{Interval: time.Hour, Entries: 4, Loads: 1, Backoff: true}),
+		missing:    page.NewCache[undelete.Listing](loader, page.CacheLimits{Interval: 5 * time.Minute, Entries: 4, Loads: 1}),
+		excerpts:   page.NewCache[undelete.Excerpt](loader, page.CacheLimits{Interval: time.Hour, Entries: 8, Loads: 1, Backoff: true}),
+		objects:    page.NewCache[undelete.Inspection](loader, page.CacheLimits{Interval: 15 * time.Second, Entries: 32, Loads: 4}),
+		namespaces: page.NewCache[undelete.Inspection](loader, page.CacheLimits{Interval: time.Minute, Entries: 8, Loads: 2}),
 	}
 	return page.Section{Name: "deleted", Title: i18n.Textf("Deleted objects"), Files: filesOf("deleted"), Routes: map[string]page.Handler{
-		"GET /deleted":         s.list,
-		"GET /deleted/object":  s.object,
-		"GET /deleted/changes": s.changes,
+		"GET /deleted":        s.list,
+		"GET /deleted/object": s.object,
 	}}
 }
 

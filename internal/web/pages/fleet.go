@@ -3,7 +3,6 @@ package pages
 import (
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -44,8 +43,7 @@ type fleetView struct {
 	Search string
 	State  string
 	Rows   []fleetRow
-	// Previous and Next are zero if there is no such page.
-	Page, Pages, Previous, Next int
+	pager
 }
 
 // fleetFigure is the number of clusters in one state.
@@ -87,13 +85,7 @@ func (v *fleetView) fill(o fleet.Overview, query url.Values) {
 
 	v.Search, v.State = strings.TrimSpace(query.Get("q")), query.Get("state")
 	matches := slices.DeleteFunc(o.Clusters, func(r fleet.Row) bool { return !v.matches(r) })
-	wanted, _ := strconv.Atoi(query.Get("page")) // anything else is the first page
-	v.Pages = (len(matches) + fleetPageSize - 1) / fleetPageSize
-	v.Page = max(1, min(wanted, v.Pages))
-	if v.Previous = v.Page - 1; v.Page < v.Pages {
-		v.Next = v.Page + 1
-	}
-	for _, r := range matches[v.Previous*fleetPageSize : min(len(matches), v.Page*fleetPageSize)] {
+	for _, r := range paginate(&v.pager, matches, fleetPageSize, query.Get("page")) {
 		v.Rows = append(v.Rows, fleetRow{r, cellsOf(r, o.At)})
 	}
 }

@@ -21,11 +21,21 @@ type Query struct {
 	Since time.Time
 	// Objects selects the objects. If it is nil, all are selected.
 	Objects func(worklist.Ref) bool
+	// WholeNamespace is true if Objects selects a namespace. The cluster-scoped objects of its Helm releases then count too.
+	WholeNamespace bool
+	// Scope leaves most other objects unread.
+	Scope changes.Scope
+	// WithoutFields leaves it to the caller to describe the changes that it shows.
+	WithoutFields bool
 	// OnlyMember leaves out the shipped log, which takes longer to read.
 	OnlyMember bool
 	// Scratch is the directory for a copy of a backup. By default it is a temporary one.
 	Scratch string
 }
+
+func (q Query) selects(r worklist.Ref) bool { return q.Objects == nil || q.Objects(r) }
+
+func (q Query) describes(r worklist.Ref) bool { return !q.WithoutFields && q.selects(r) }
 
 // List is the result of a Query.
 type List struct {
@@ -131,12 +141,18 @@ func (r reading) list(q Query) List {
 			l.Notes = append(l.Notes, note)
 		}
 	}
-	changes.Arrange(r.changes)
-	for _, c := range slices.Backward(r.changes) {
-		if !c.At.Before(l.Since) && (q.Objects == nil || q.Objects(c.Object)) {
-			c.Describe()
-			l.Changes = append(l.Changes, c)
+	all := changes.Arrange(r.changes)
+	all = changes.Select(all, func(c changes.Change) bool { return !c.At.Before(l.Since) }, false)
+	if len(q.Scope.Names) > 0 { // the other members were not read
+		for i := range all {
+			all[i].Group, all[i].GroupName = "", ""
 		}
+	}
+	for _, c := range slices.Backward(changes.Select(all, func(c changes.Change) bool { return q.selects(c.Object) }, q.WholeNamespace)) {
+		if !q.WithoutFields {
+			c.Describe()
+		}
+		l.Changes = append(l.Changes, c)
 	}
 	return l
 }
@@ -158,7 +174,7 @@ func readLogs(ctx context.Context, fleet *rpc.Fleet, q *Query) reading {
 		}
 	}
 	var wg sync.WaitGroup
-	wg.Go(func() { member = readMember(ctx, fleet, q.Since, keys) })
+	wg.Go(func() { member = readMember(ctx, fleet, *q, keys) })
 	if log != nil {
 		shipped.readLog(ctx, log, *q, keys)
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/changes"
@@ -21,7 +23,7 @@ import (
 )
 
 // readMember reads the best running member, or else the first one whose WAL can be read.
-func readMember(ctx context.Context, fleet *rpc.Fleet, since time.Time, keys func() kube.Encryption) (failed reading) {
+func readMember(ctx context.Context, fleet *rpc.Fleet, q Query, keys func() kube.Encryption) (failed reading) {
 	members := slices.Clone(fleet.Config.Members)
 	if _, best, _, err := backup.BestLiveMember(ctx, fleet); err == nil {
 		i := slices.IndexFunc(members, func(m cluster.Member) bool { return m.Name == best })
@@ -29,7 +31,7 @@ func readMember(ctx context.Context, fleet *rpc.Fleet, since time.Time, keys fun
 	}
 	for _, m := range members {
 		var r reading
-		err := r.readWrites(ctx, fleet, m, since, keys)
+		err := r.readWrites(ctx, fleet, m, q, keys)
 		if err == nil {
 			return r
 		}
@@ -38,13 +40,13 @@ func readMember(ctx context.Context, fleet *rpc.Fleet, since time.Time, keys fun
 	return failed
 }
 
-func (r *reading) readWrites(ctx context.Context, fleet *rpc.Fleet, m cluster.Member, since time.Time, keys func() kube.Encryption) error {
+func (r *reading) readWrites(ctx context.Context, fleet *rpc.Fleet, m cluster.Member, q Query, keys func() kube.Encryption) error {
 	h, err := fleet.Host(m.Host)
 	if err != nil {
 		return err
 	}
 	began := time.Now().UTC()
-	stream, err := h.Writes(ctx, fleet.Config, m.Name, since)
+	stream, err := h.Writes(ctx, fleet.Config, m.Name, q.Since, q.Scope)
 	if err != nil {
 		return err
 	}
@@ -63,9 +65,7 @@ func (r *reading) readWrites(ctx context.Context, fleet *rpc.Fleet, m cluster.Me
 	if err := stream.Result(&reach); err != nil {
 		return err
 	}
-	for _, w := range all {
-		r.add(changes.Interpret(w, func(key string, value []byte) ([]byte, error) { return keys().Decrypt(key, value) }))
-	}
+	r.interpret(all, func(key string, value []byte) ([]byte, error) { return keys().Decrypt(key, value) }, q)
 	source := Source{Kind: EtcdHistory, Name: m.Name, From: reach.From, To: reach.To}
 	if reach.WAL {
 		source.Kind = WAL
@@ -77,6 +77,20 @@ func (r *reading) readWrites(ctx context.Context, fleet *rpc.Fleet, m cluster.Me
 		r.noteRanges()
 	}
 	return nil
+}
+
+// interpret adds the changes that some writes made. Decoding them takes most of a list's time, so it uses all CPUs.
+func (r *reading) interpret(all []changes.Write, decrypt changes.Decrypt, q Query) {
+	size := max(1, (len(all)+runtime.GOMAXPROCS(0)-1)/runtime.GOMAXPROCS(0))
+	for _, part := range wait.Parallel(slices.Collect(slices.Chunk(all, size)), func(some []changes.Write) (part reading) {
+		for i, w := range some {
+			part.add(changes.Interpret(w, decrypt, q.describes))
+			some[i] = changes.Write{}
+		}
+		return part
+	}) {
+		r.changes = append(r.changes, part.changes...)
+	}
 }
 
 // HostKeys returns the API servers' encryption keys. Without them, only the name of an encrypted

@@ -55,7 +55,7 @@ func (r *reading) readLog(ctx context.Context, log *shippedLog, q Query, hostKey
 		}
 		b := &base{vault: log.vault, backup: s.Base, scratch: q.Scratch}
 		first := len(r.changes)
-		end, err := r.readStretch(ctx, s, b, q.Since, hostKeys)
+		end, err := r.readStretch(ctx, s, b, q, hostKeys)
 		r.distrust(first, s.Base.UntrustedSigner())
 		if b.close(); err != nil {
 			r.note("cannot read the shipped log: %s", err)
@@ -70,7 +70,7 @@ func (r *reading) readLog(ctx context.Context, log *shippedLog, q Query, hostKey
 }
 
 // readStretch adds the changes in a part of the log. It returns the time of the last write that it has read.
-func (r *reading) readStretch(ctx context.Context, s pitr.Stretch, b *base, since time.Time, hostKeys func() kube.Encryption) (end time.Time, _ error) {
+func (r *reading) readStretch(ctx context.Context, s pitr.Stretch, b *base, q Query, hostKeys func() kube.Encryption) (end time.Time, _ error) {
 	backupKeys := sync.OnceValue(func() kube.Encryption {
 		files, _ := b.vault.Bundle(ctx, b.backup) // without keys, the change says that it is unreadable
 		return files.Encryption()
@@ -81,20 +81,20 @@ func (r *reading) readStretch(ctx context.Context, s pitr.Stretch, b *base, sinc
 		}
 		return hostKeys().Merge(backupKeys()).Decrypt(key, value)
 	}
-	tracker := changes.NewTracker(func(w walstream.Write) (changes.Prior, error) { return b.prior(ctx, w) })
+	tracker := changes.NewTracker(q.Scope, func(w walstream.Write) (changes.Prior, error) { return b.prior(ctx, w) })
 	var hasObjects, hasRoot bool
 	err := s.Each(ctx, func(c pitr.Change) error {
 		hasObjects, hasRoot = hasObjects || kube.IsObjectKey(c.Key), hasRoot || bytes.HasPrefix(c.Key, []byte(kube.Root))
 		ranges := len(tracker.Ranges)
 		w, tookEffect, err := tracker.Add(c.Write, c.At.UTC())
-		if err != nil || c.At.Before(since) {
+		if err != nil || c.At.Before(q.Since) {
 			return err
 		}
 		if end = c.At; len(tracker.Ranges) > ranges {
 			r.noteRanges()
 		}
 		if tookEffect {
-			r.add(changes.Interpret(w, decrypt))
+			r.add(changes.Interpret(w, decrypt, q.describes))
 		}
 		return nil
 	})

@@ -54,7 +54,7 @@ func (f *finder) hypotheses(list []changes.Change, asOne bool) (all []hypothesis
 		if deleted[id] = deleted[id] || c.Action == changes.Deleted; isEarlierDeletion || !f.canBreak(c) {
 			continue
 		}
-		key := cmp.Or(c.Group, c.ID)
+		key := cmp.Or(c.Command, c.ID)
 		if asOne {
 			key = ""
 		}

@@ -19,7 +19,10 @@ func Plan(cfg cluster.Config, p Preview, staged contents.File, caseName string) 
 		if t.Rebinding != nil {
 			r.Rebindings = append(r.Rebindings, *t.Rebinding)
 		} else {
-			r.Objects = append(r.Objects, worklist.Item{Ref: t.Ref, Change: t.Change, SHA256: p.digests[i]})
+			r.Objects = append(r.Objects, worklist.Item{Ref: t.Ref, Change: t.Change, SHA256: p.digests[i], Destroys: !t.Destroys.IsZero()})
+		}
+		if !t.Destroys.IsZero() {
+			r.Destroyed = append(r.Destroyed, t.Destroys)
 		}
 		if t.Data == recreate.DataEmpty {
 			r.EmptyVolumes++

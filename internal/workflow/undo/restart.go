@@ -31,7 +31,7 @@ func (p *planner) findStale(ctx context.Context) error {
 			for _, item := range edit.List(list, "items") {
 				r.Name = edit.Text(item, "metadata", "name")
 				isStale := func(source worklist.Ref) bool {
-					return readsAtStart(recreate.Object{Ref: r, Body: edit.Map(item)}, source)
+					return readsAtStart(recreate.Object{Ref: r, Body: p.wantedOr(r, edit.Map(item))}, source)
 				}
 				if err == nil && slices.ContainsFunc(reverted[namespace], isStale) {
 					err = p.addStale(ctx, r)
@@ -45,18 +45,33 @@ func (p *planner) findStale(ctx context.Context) error {
 	return nil
 }
 
+func (p *planner) indexOf(r worklist.Ref) int {
+	return slices.IndexFunc(p.targets, func(t target) bool { return t.ID() == r.ID() })
+}
+
+// wantedOr returns an object as it will be after the undo, which is live unless it is a target.
+func (p *planner) wantedOr(r worklist.Ref, live map[string]any) map[string]any {
+	if i := p.indexOf(r); i >= 0 {
+		return p.targets[i].wanted
+	}
+	return live
+}
+
+func (p *planner) getsNewTemplate(r worklist.Ref) bool {
+	i := p.indexOf(r)
+	return i >= 0 && !reflect.DeepEqual(edit.Get(p.targets[i].live, "spec", "template"), edit.Get(p.targets[i].wanted, "spec", "template"))
+}
+
+// addStale restarts a workload even if its template is reverted too, because pods of that template may have started since.
 func (p *planner) addStale(ctx context.Context, r worklist.Ref) error {
 	if slices.Contains(p.Stale, r) {
 		return nil
 	}
-	i := slices.IndexFunc(p.targets, func(t target) bool { return t.ID() == r.ID() })
-	if i >= 0 && !reflect.DeepEqual(edit.Get(p.targets[i].live, "spec", "template"), edit.Get(p.targets[i].wanted, "spec", "template")) {
-		return nil // the undo replaces its pods anyway
-	}
 	if p.Stale = append(p.Stale, r); !p.Restart {
 		return nil
 	}
-	if i < 0 {
+	i := p.indexOf(r)
+	if p.restarted = append(p.restarted, r); i < 0 {
 		live, err := p.api.Object(ctx, p.cfg, r)
 		if live == nil {
 			return err
@@ -65,7 +80,7 @@ func (p *planner) addStale(ctx context.Context, r worklist.Ref) error {
 	}
 	t := &p.targets[i]
 	restart := fielddiff.Field{To: time.Now().Format(time.RFC3339), // as kubectl rollout restart does
-		Path: fielddiff.Path{{Name: "spec"}, {Name: "template"}, {Name: "metadata"}, {Name: "annotations"}, {Name: "kubectl.kubernetes.io/restartedAt"}}}
+		Path: fielddiff.Path{{Name: "spec"}, {Name: "template"}, {Name: "metadata"}, {Name: "annotations"}, {Name: recreate.RestartedAt}}}
 	t.wanted, _ = restart.Set(t.wanted)
 	t.fields = changes.Differences(r, t.live, t.wanted)
 	return nil

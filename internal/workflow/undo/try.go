@@ -27,6 +27,8 @@ func (p *planner) try(ctx context.Context) error {
 		}
 		if all = append(all, t.object(p.AllowDelete)); t.live == nil {
 			q.Coming = append(q.Coming, t.Ref)
+		} else if t.IsAdmission() || t.IsDefinition() && t.wanted != nil {
+			q.Gates = append(q.Gates, t.Ref)
 		}
 	}
 	for len(all) > 0 {
@@ -89,7 +91,7 @@ func (p *planner) add(tried recreate.Tried, t target) {
 		tried.DetailText = safeMessage(tried.Ref, tried.Detail)
 		tried.Detail = tried.DetailText.String()
 	}
-	o := Outcome{Object: tried.Ref, Change: tried.Change, Fields: t.fields, Notes: tried.Notes, content: tried.Body}
+	o := Outcome{Object: tried.Ref, Change: tried.Change, Fields: t.fields, Notes: tried.Notes, Destroys: tried.Destroys, content: tried.Body}
 	if tried.Kind == "Secret" {
 		o.Notes = nil // a warning may quote its values
 	}
@@ -97,9 +99,10 @@ func (p *planner) add(tried recreate.Tried, t target) {
 	if body == nil {
 		body = t.wanted
 	}
-	note, isManaged := recreate.ReturnNote(recreate.Object{Ref: t.Ref, Body: body})
-	if isManaged && !slices.ContainsFunc(o.Notes, func(other i18n.Text) bool { return other.Key == note.Key }) {
+	if note, isManaged := recreate.GitOpsNote(body); isManaged && !slices.ContainsFunc(o.Notes, func(other i18n.Text) bool { return other.Key == note.Key }) {
 		o.Notes = append(o.Notes, note)
+	} else if release, isHelm := recreate.ReleaseOf(recreate.Object{Ref: t.Ref, Body: body}); isHelm && !isManaged && o.Change != "" {
+		p.noteRelease(release)
 	}
 	if !tried.Advice.IsZero() {
 		o.Notes = append(o.Notes, tried.Advice)
@@ -121,4 +124,12 @@ func safeMessage(r worklist.Ref, message string) i18n.Text {
 		return i18n.Textf("(hidden, because it may quote the Secret)")
 	}
 	return i18n.Verbatim(string(redact.Secrets([]byte(message))))
+}
+
+// noteRelease says once for each Helm release that an undo does not change Helm's record.
+func (p *planner) noteRelease(r recreate.Release) {
+	note := i18n.Textf("The next upgrade of the Helm release %[1]s/%[2]s sets what its chart and values say. To take back a whole upgrade, `helm rollback %[2]s -n %[1]s` is the better tool, because it keeps Helm's record true.", r.Namespace, r.Name)
+	if !slices.ContainsFunc(p.Notes, func(other i18n.Text) bool { return other.String() == note.String() }) {
+		p.Notes = append(p.Notes, note)
+	}
 }

@@ -5,12 +5,12 @@ package undo
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
-	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
@@ -29,6 +29,8 @@ type Request struct {
 	AllowDelete bool
 	// Restart also restarts the workloads in Preview.Stale.
 	Restart bool
+	// Wait is how long the workloads may take to become ready. Zero means not to wait.
+	Wait time.Duration
 	// AlsoStale are workloads that count as stale whatever they read, if anything is undone.
 	AlsoStale []worklist.Ref
 	// Case is the name of the case that would make the writes.
@@ -46,7 +48,12 @@ type Preview struct {
 	Conflicts []changes.Conflict `json:"conflicts,omitempty"`
 	// Stale are the workloads whose pods read a reverted ConfigMap or Secret only when they start.
 	Stale []worklist.Ref `json:"stale,omitempty"`
+	// Notes are about the undo as a whole.
+	Notes []i18n.Text `json:"notes,omitempty"`
 
+	// wait is how long the workloads get, and restarted are those of Stale that the undo restarts.
+	wait           time.Duration
+	restarted      []worklist.Ref
 	host, caseName string
 	// untrustedSigner is set if a chosen change is from an untrusted backup.
 	untrustedSigner string
@@ -61,15 +68,18 @@ type Outcome struct {
 	// Fields have the current value as Old.
 	Fields []changes.Field `json:"fields,omitempty"`
 	Notes  []i18n.Text     `json:"notes,omitempty"`
+	// Destroys names the data that Kubernetes deletes because of the write.
+	Destroys i18n.Text `json:"destroys,omitzero"`
 
 	content map[string]any
 }
 
-// destroysData reports whether the object is deleted with data that no rollback brings back. The operator of a
-// custom resource may delete the volumes and databases that it manages.
-func (o Outcome) destroysData() bool {
-	ownsClaims := edit.Text(recreate.EditOf(o.content).From, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted") == "Delete"
-	return (o.Change == worklist.Removed || o.Change == worklist.Recreated) && (o.Object.HoldsData() || o.Object.Custom() || ownsClaims)
+// startsPods reports whether the write gives a workload new pods.
+func (o Outcome) startsPods() bool {
+	if o.Change.IsEdit() {
+		return recreate.EditOf(o.content).Consequences(o.Object, o.Change).StartsPods
+	}
+	return recreate.ConsequencesOf(o.Object, nil, o.content).StartsPods
 }
 
 // target is an object with its current and its wanted content. Either is nil if it does not exist.
@@ -85,7 +95,7 @@ func DryRun(ctx context.Context, fleet *rpc.Fleet, r Request) (Preview, error) {
 	if err != nil {
 		return Preview{}, err
 	}
-	p := planner{Preview: Preview{Objects: []Outcome{}, host: h.Name, caseName: r.Case}, Request: r, cfg: fleet.Config, api: h}
+	p := planner{Preview: Preview{Objects: []Outcome{}, host: h.Name, caseName: r.Case, wait: r.Wait}, Request: r, cfg: fleet.Config, api: h}
 	if i := slices.IndexFunc(r.History, func(c changes.Change) bool { return r.isChosen(c) && c.UntrustedSigner != "" }); i >= 0 {
 		p.untrustedSigner = r.History[i].UntrustedSigner
 	}
@@ -104,7 +114,9 @@ func DryRun(ctx context.Context, fleet *rpc.Fleet, r Request) (Preview, error) {
 		err = p.findStale(ctx)
 	}
 	for i := 0; i < len(r.AlsoStale) && len(p.targets) > 0 && err == nil; i++ {
-		err = p.addStale(ctx, r.AlsoStale[i])
+		if !p.getsNewTemplate(r.AlsoStale[i]) {
+			err = p.addStale(ctx, r.AlsoStale[i])
+		}
 	}
 	if err == nil {
 		err = p.try(ctx)
@@ -164,6 +176,8 @@ func (p *planner) revert(history []changes.Change, live map[string]any) error {
 	switch exists, isWanted := live != nil, reverted.Body != nil; {
 	case err != nil:
 		return err
+	case !exists && !isWanted && !slices.ContainsFunc(history, func(c changes.Change) bool { return c.Action != changes.Changed && p.isChosen(c) }):
+		p.skip(ref, i18n.Textf("it has since been deleted: undo that too"))
 	case exists == isWanted && len(reverted.Fields) == 0:
 		p.Unchanged = append(p.Unchanged, ref)
 	case !isWanted && !mayDelete:
@@ -179,18 +193,23 @@ func (p *planner) revert(history []changes.Change, live map[string]any) error {
 // Plan builds the plan, which has only the hashes of the objects. It adds the objects to staged, which Stage must
 // copy before the plan runs. The error is plan.ErrNothingToDo if there is nothing to write.
 func (p Preview) Plan(cfg cluster.Config, staged contents.File) (plan.Plan, error) {
-	r, destroyed, err := p.restore(staged)
+	r, err := p.restore(staged)
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	return plan.Undo(cfg, p.host, r, destroyed, p.caseName)
+	for _, o := range p.Objects {
+		if p.wait > 0 && o.startsPods() {
+			r.Workloads = append(r.Workloads, o.Object)
+		}
+	}
+	r.Wait, r.ReplacesPods, r.Restarted = cluster.Duration(p.wait), true, p.restarted
+	return plan.Undo(cfg, p.host, r, p.caseName)
 }
 
 // ForRepair is Plan for an undo that is part of a repair. A repair destroys no data.
 func (p Preview) ForRepair(staged contents.File) (u plan.ObjectUndo, err error) {
-	var destroyed []string
-	if u.ObjectRestore, destroyed, err = p.restore(staged); len(destroyed) > 0 {
-		return u, i18n.Errorf("the undo would delete %s", destroyed[0])
+	if u.ObjectRestore, err = p.restore(staged); len(u.Destroyed) > 0 {
+		return u, i18n.Errorf("the undo would delete %s", u.Destroyed[0])
 	}
 	u.Host = p.host
 	for _, o := range p.Objects {
@@ -216,17 +235,17 @@ func (o Outcome) returnNote() (i18n.Text, bool) {
 	return recreate.ReturnNote(recreate.Object{Ref: o.Object, Body: recreate.EditOf(o.content).From})
 }
 
-// restore adds the objects to staged, and returns their writes. destroyed names those whose data is deleted with them.
-func (p Preview) restore(staged contents.File) (r plan.ObjectRestore, destroyed []string, err error) {
+// restore adds the objects to staged, and returns their writes.
+func (p Preview) restore(staged contents.File) (r plan.ObjectRestore, err error) {
 	r.UntrustedSigner = p.untrustedSigner
 	for _, o := range p.Objects {
 		digest, err := staged.Add(o.content)
 		if err != nil {
-			return r, nil, err
+			return r, err
 		}
-		r.Objects = append(r.Objects, worklist.Item{Ref: o.Object, Change: o.Change, SHA256: digest})
-		if o.destroysData() {
-			destroyed = append(destroyed, o.Object.String())
+		r.Objects = append(r.Objects, worklist.Item{Ref: o.Object, Change: o.Change, SHA256: digest, Destroys: !o.Destroys.IsZero()})
+		if !o.Destroys.IsZero() {
+			r.Destroyed = append(r.Destroyed, o.Destroys)
 		} else if o.Change.IsEdit() {
 			r.Overwritten++
 		} else if recreate.NeedsPause(recreate.Object{Ref: o.Object, Body: o.content}) {
@@ -237,7 +256,7 @@ func (p Preview) restore(staged contents.File) (r plan.ObjectRestore, destroyed 
 		r.Omitted = append(r.Omitted, o.Object.String())
 	}
 	r.Objects, r.List, err = staged.Items(r.Objects)
-	return r, destroyed, err
+	return r, err
 }
 
 // Stage copies the objects of an approved plan to its host.

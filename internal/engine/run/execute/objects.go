@@ -43,9 +43,12 @@ func (a takeObjectsBack) done(ctx context.Context, env Env) (action.State, any, 
 		return action.Unsure, nil, err
 	}
 	defer c.Close()
-	needsUndo, err := apiwrite.NeedsUndo(ctx, c, a.Work)
+	needsUndo, result, err := apiwrite.NeedsUndo(ctx, c, a.Work)
 	if err != nil || needsUndo {
 		return action.No, nil, err
+	}
+	if len(result.Left) > 0 {
+		return action.Yes, result, nil
 	}
 	return action.Yes, note{"no recreated object is left to undo"}, nil
 }

@@ -13,6 +13,8 @@ type Item struct {
 	Change Change `json:"change"`
 	// SHA256 is the digest of the content, or empty if the change needs none.
 	SHA256 string `json:"sha256,omitempty"`
+	// Destroys is true if the plan has shown that the write destroys data.
+	Destroys bool `json:"destroys,omitempty"`
 }
 
 // Work is a set of objects to write, and the directories that they use.

@@ -28,12 +28,20 @@ type admissionGate struct {
 	// quotas and hasNewHooks describe what was written since the last workload.
 	quotas      []worklist.Item
 	hasNewHooks bool
+	// hasEditedHooks is true if the last batch has changed webhooks or policies.
+	hasEditedHooks bool
 	// serversDue is when the wait for servers ends. It is zero until that begins.
 	serversDue time.Time
 }
 
 // before waits until a batch of one kind may be written. rest are the objects that follow it.
 func (g *admissionGate) before(ctx context.Context, batch, rest []worklist.Item) error {
+	if g.hasEditedHooks {
+		if g.hasEditedHooks = false; wait.Sleep(ctx, admissionDelay) != nil {
+			return ctx.Err()
+		}
+	}
+	g.hasEditedHooks = batch[0].IsAdmission() && batch[0].Change.IsEdit() && !g.log.has(batch[0].Ref)
 	switch first := batch[0]; {
 	case first.IsQuota():
 		g.quotas = append(g.quotas, batch...)

@@ -160,7 +160,7 @@ func TestIntegrationCreateAndUndo(t *testing.T) {
 	if d := cmp.Diff(recreate.UserFields(inDefault, before), recreate.UserFields(inDefault, now)); d != "" {
 		t.Errorf("the restored object differs: %s", d)
 	}
-	if some, err := NeedsUndo(ctx, c.Client, c.Work); err != nil || some {
+	if some, _, err := NeedsUndo(ctx, c.Client, c.Work); err != nil || some {
 		t.Errorf("NeedsUndo = %v, %v; want false", some, err)
 	}
 	again, err := Undo(ctx, c.Client, c.Work, func(int) {})

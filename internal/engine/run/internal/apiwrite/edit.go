@@ -5,12 +5,14 @@ import (
 	"context"
 	"net/http"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
@@ -37,12 +39,17 @@ func (m *creator) editOne(ctx context.Context, i worklist.Item) error {
 		return m.recreateOne(ctx, i, e.From, e.To)
 	case !isIntact:
 		return rejectf(http.StatusNotFound, "it has been deleted since the plan was made")
+	case i.Change == worklist.Removed && len(changes.Differences(i.Ref, e.From, live)) > 0:
+		return rejectf(http.StatusBadRequest, "it was changed after the plan was made: run salvor undo again")
 	case i.Change == worklist.Removed:
 		return m.removeOne(ctx, i, live)
 	}
 	body, conflicts := e.On(live)
 	if len(conflicts) > 0 {
 		return rejectf(http.StatusBadRequest, "%s changed after the plan was made: run salvor undo again", strings.Join(conflicts, ", "))
+	}
+	if err := cmp.Or(checkApproved(i, live, body), m.checkSchema(ctx, i, e, body)); err != nil {
+		return err
 	}
 	if isDone := reflect.DeepEqual(body, live); !wasBegun || !isDone {
 		if err := m.log.save(i, live); err != nil {
@@ -53,6 +60,28 @@ func (m *creator) editOne(ctx context.Context, i worklist.Item) error {
 		return m.recreateOne(ctx, i, live, body)
 	}
 	return m.update(ctx, staged{i, body, e.Managers()})
+}
+
+// checkApproved refuses a write that would destroy data, unless the plan has shown that.
+func checkApproved(i worklist.Item, live, body map[string]any) error {
+	if data := recreate.ConsequencesOf(i.Ref, live, body).Destroys; !data.IsZero() && !i.Destroys {
+		return rejectf(http.StatusBadRequest, "it would now delete %s, which the plan has not shown: make a new plan", data)
+	}
+	return nil
+}
+
+// checkSchema postpones the edit of a custom resource while the API server still drops its fields, as it does for
+// a moment after the same plan has changed the CRD.
+func (m *creator) checkSchema(ctx context.Context, i worklist.Item, e recreate.Edit, body map[string]any) error {
+	definition := recreate.Object{Ref: i.Ref}.Definition().ID()
+	if !i.Custom() || i.Change != worklist.Edited || !slices.ContainsFunc(m.Objects, func(o worklist.Item) bool { return o.ID() == definition }) {
+		return nil
+	}
+	after, _, err := m.api.Replace(ctx, i.Path(), body, client.WriteOptions{Manager: m.Manager, Dry: true})
+	if paths := e.UnchangedIn(after); err == nil && len(paths) > 0 {
+		return rejectf(http.StatusConflict, "its CRD does not admit %s", strings.Join(paths, ", "))
+	}
+	return err
 }
 
 func (m *creator) update(ctx context.Context, o staged) error {

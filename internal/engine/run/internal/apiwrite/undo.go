@@ -36,7 +36,7 @@ func Undo(ctx context.Context, c *client.Client, w worklist.Work, count func(int
 		return UndoResult{}, err
 	}
 	if !log.begun {
-		some, err := NeedsUndo(ctx, c, w)
+		some, _, err := NeedsUndo(ctx, c, w)
 		if err != nil || !some {
 			return UndoResult{}, err // nothing was created
 		}
@@ -62,19 +62,20 @@ type undoer struct {
 	foundWork bool
 }
 
-// NeedsUndo reports whether any object still exists as Create wrote it.
-func NeedsUndo(ctx context.Context, c *client.Client, w worklist.Work) (bool, error) {
+// NeedsUndo reports whether any object still exists as Create wrote it. If none does, the
+// result lists the objects that are left as they are.
+func NeedsUndo(ctx context.Context, c *client.Client, w worklist.Work) (bool, UndoResult, error) {
 	log, err := readWriteLog(w.Aside)
 	if err != nil {
-		return false, err
+		return false, UndoResult{}, err
 	}
 	b := undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: log}, dryRun: true}
 	for _, i := range slices.Backward(w.Objects) {
 		if err := b.undoOne(ctx, i); err != nil || b.foundWork {
-			return b.foundWork, err
+			return b.foundWork, UndoResult{}, err
 		}
 	}
-	return false, nil
+	return false, b.result, nil
 }
 
 // maxConflicts is the number of attempts to undo an object that keeps changing.
@@ -184,7 +185,11 @@ func (b *undoer) reasonToKeep(ctx context.Context, n Record, live map[string]any
 	case mark != n.Fingerprint:
 		return i18n.Textf("it has since been modified"), nil
 	case n.Replaced:
-		return i18n.Text{}, nil
+		former, _, err := b.log.loadSaved(n.Item)
+		if data := recreate.ConsequencesOf(n.Ref, live, former).Destroys; former != nil && !data.IsZero() {
+			return i18n.Textf("its former version would delete %s", data), nil
+		}
+		return i18n.Text{}, err
 	}
 	held, err := b.api.Contents(ctx, n.Ref, live)
 	if err != nil || len(held) == 0 {
@@ -200,11 +205,12 @@ func (b *undoer) undo(ctx context.Context, n Record, live map[string]any) error 
 		if err != nil {
 			return err
 		}
-		_, _, err = b.api.Replace(ctx, n.Path(), recreate.ForReplace(n.Ref, former, live), client.WriteOptions{Manager: b.Manager})
-		if err == nil {
-			b.result.Restored++
+		after, _, err := b.api.Replace(ctx, n.Path(), recreate.ForReplace(n.Ref, former, live), client.WriteOptions{Manager: b.Manager})
+		if err != nil {
+			return err
 		}
-		return err
+		b.result.Restored++
+		return b.restoreManagers(ctx, staged{Item: worklist.Item{Ref: n.Ref}, managers: recreate.ManagersToRestore(former)}, after)
 	}
 	if err := retainVolume(ctx, b.api, n.Ref, live, client.WriteOptions{Manager: b.Manager}); err != nil {
 		return err

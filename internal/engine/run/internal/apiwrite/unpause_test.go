@@ -146,7 +146,7 @@ func (c *cluster) testRollbackOfPaused() {
 	if _, there := c.there(owner); there {
 		c.Errorf("%s is not being deleted", owner)
 	}
-	if some, err := NeedsUndo(c.Context(), c.Client, c.Work); err != nil || some {
+	if some, _, err := NeedsUndo(c.Context(), c.Client, c.Work); err != nil || some {
 		c.Errorf("NeedsUndo = %v, %v; want false", some, err)
 	}
 }

@@ -1,0 +1,72 @@
+package changes
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/kube/fielddiff"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
+)
+
+// hint is what a write of Helm or of an autoscaler says about the changes around it.
+type hint struct {
+	// release has begun to install a revision, or has ended that if revision is empty.
+	release  recreate.Release
+	revision string
+	// target has just been scaled to replicas by its autoscaler.
+	target   worklist.Need
+	replicas any
+}
+
+const autoscalers = "horizontalpodautoscalers"
+
+// hintOf returns the hint that a write gives, or nil.
+func hintOf(c Change) *hint {
+	if release, isRecord := recreate.RecordOf(c.Object); isRecord && c.Action != Deleted {
+		if c.Action == Created {
+			return &hint{release: release, revision: c.Object.Name[strings.LastIndex(c.Object.Name, ".v")+2:]}
+		}
+		return &hint{release: release}
+	}
+	if c.Object.Resource != autoscalers || c.Action != Changed {
+		return nil
+	}
+	before, after, _ := c.versions() // an unreadable one gives no hint
+	scaled, _ := time.Parse(time.RFC3339, edit.Text(after, "status", "lastScaleTime"))
+	isNew := !reflect.DeepEqual(before["status"], after["status"]) && c.At.Sub(scaled) < maxDelay
+	isEdit := before != nil && !reflect.DeepEqual(essence(c.Object, before), essence(c.Object, after))
+	if !isNew || isEdit {
+		return nil
+	}
+	target := edit.Map(after, "spec", "scaleTargetRef")
+	group, _ := kube.SplitAPIVersion(edit.Text(target, "apiVersion"))
+	return &hint{target: worklist.Need{Group: group, Kind: edit.Text(target, "kind"), Namespace: c.Object.Namespace, Name: edit.Text(target, "name")},
+		replicas: edit.Get(after, "status", "desiredReplicas")}
+}
+
+// withoutAutoscaling removes the changes that an autoscaler has reported as its own. The API server records no
+// writer for a scaling if nobody has owned the replicas, as after a server-side apply without them.
+func withoutAutoscaling(all []Change) []Change {
+	last, scaled := map[worklist.Need]int{}, map[string]bool{}
+	for i, c := range all {
+		if c.hint == nil {
+			if c.Action == Changed && c.Manager == "" {
+				last[c.Object.ID()] = i
+			}
+		} else if j, found := last[c.hint.target]; found && c.At.Sub(all[j].At) < maxDelay && all[j].onlyScalesTo(c.hint.replicas) {
+			scaled[all[j].ID] = true
+		}
+	}
+	return slices.DeleteFunc(all, func(c Change) bool { return scaled[c.ID] })
+}
+
+func (c Change) onlyScalesTo(replicas any) bool {
+	_, after, _ := c.versions()
+	changesMore := slices.ContainsFunc(c.paths, func(p fielddiff.Path) bool { return p.String() != "spec.replicas" })
+	return !changesMore && replicas != nil && edit.Get(after, "spec", "replicas") == replicas
+}
