@@ -80,7 +80,7 @@ linters:
           # The same facts must produce the same plan, byte for byte, so that an incident can
           # be replayed from its case directory and a dry run shows the real plan.
           list-mode: lax
-          files: ["**/internal/base/choice/**", "**/internal/base/cluster/**", "**/internal/base/i18n/**", "**/internal/engine/diagnose/**", "**/internal/engine/action/**", "**/internal/engine/plan/**", "**/internal/engine/needs/**", "**/internal/base/cmdline/**", "**/internal/base/cron/**", "**/internal/base/redact/**", "**/internal/base/substring/**", "**/internal/host/logscan/**", "**/internal/vault/retention/**", "**/internal/vault/catalog/**", "!$test"]
+          files: ["**/internal/base/choice/**", "**/internal/base/cluster/**", "**/internal/base/i18n/**", "**/internal/engine/diagnose/**", "**/internal/engine/action/**", "**/internal/engine/plan/**", "**/internal/engine/needs/**", "**/internal/base/cmdline/**", "**/internal/base/cron/**", "**/internal/base/redact/**", "**/internal/base/substring/**", "**/internal/base/verdict/**", "**/internal/host/logscan/**", "**/internal/vault/retention/**", "**/internal/vault/catalog/**", "!$test"]
           deny:
             - {pkg: os, desc: "pure package: no input or output"}
             - {pkg: net, desc: "pure package: no input or output"}

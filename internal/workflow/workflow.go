@@ -56,6 +56,8 @@ type Workflow struct {
 	// Config loads salvor.yaml. Transport returns the connection to a host.
 	Config    func() (cluster.Config, error)
 	Transport func(cluster.Host) (transport.Transport, error)
+	// UseRoles, if set, tells Transport which hosts are control plane nodes, when Config is not the source.
+	UseRoles func(*cluster.Config)
 	// Version is the version of this binary.
 	Version string
 	// Timeout limits an observation. Hashes selects which members are asked for a hash of their data.

@@ -74,6 +74,9 @@ func Combine[S Scale](all ...Result[S]) Result[S] {
 	return slices.MaxFunc(all, Result[S].Compare)
 }
 
+// Equal reports whether both checks have ended in the same way.
+func (r Result[S]) Equal(other Result[S]) bool { return r == other }
+
 // Outcome returns how the check has ended.
 func (r Result[S]) Outcome() Outcome { return r.outcome }
 

@@ -220,7 +220,7 @@ func (o *undoOptions) preview(ctx context.Context, ui *console.UI, fleet *rpc.Fl
 		return p, ui.JSON("Undo", p)
 	case o.dryRun:
 		showConflicts(ui, ui.Out, p, o.conflict)
-		showUndoPreview(ui, ui.Out, p, r.Restart)
+		showUndoPreview(ui, ui.Out, p)
 		return p, nil
 	}
 	canAsk := ui.Interactive() && !o.approval.Preapproved()
@@ -230,7 +230,7 @@ func (o *undoOptions) preview(ctx context.Context, ui *console.UI, fleet *rpc.Fl
 		}
 	}
 	if err == nil {
-		showUndoPreview(ui, ui.Err, p, r.Restart)
+		showUndoPreview(ui, ui.Err, p)
 	}
 	return p, err
 }

@@ -32,14 +32,14 @@ func showConflicts(ui *console.UI, w io.Writer, p undo.Preview, decision string)
 	fmt.Fprintln(w)
 }
 
-func showUndoPreview(ui *console.UI, w io.Writer, p undo.Preview, restarts bool) {
+func showUndoPreview(ui *console.UI, w io.Writer, p undo.Preview) {
 	showOutcomes(ui, w, ui.Sprintf("TO UNDO: %d", len(p.Objects)), p.Objects)
 	showOutcomes(ui, w, ui.Sprintf("SKIPPED: %d", len(p.Skipped)), p.Skipped)
 	if len(p.Unchanged) > 0 {
 		writeIndented(w, "", []string{ui.Sprintf("Nothing to write for: %s", objectNames(p.Unchanged)), ""})
 	}
-	if len(p.Stale) > 0 && !restarts {
-		writeIndented(w, "", []string{ui.Sprintf("The pods of %s keep the current values until they restart.", objectNames(p.Stale)), ""})
+	if len(p.NotRestarted) > 0 {
+		writeIndented(w, "", []string{ui.Sprintf("The pods of %s keep the current values until they restart.", objectNames(p.NotRestarted)), ""})
 	}
 	for _, note := range p.Notes {
 		writeIndented(w, "", []string{note.In(ui.Language()), ""})

@@ -17,7 +17,10 @@ import (
 )
 
 // UseDiscovered makes cfg the session's configuration. No salvor.yaml is read or updated afterwards.
-func (sess *Session) UseDiscovered(cfg cluster.Config) { sess.ssh.discovered = &cfg }
+func (sess *Session) UseDiscovered(cfg cluster.Config) {
+	sess.ssh.discovered = &cfg
+	sess.ssh.loaded.Store(&cfg)
+}
 
 // CaseConfig returns the path at which a case keeps a configuration that was discovered for it.
 func (sess *Session) CaseConfig(caseName string) string {

@@ -108,7 +108,7 @@ func (sess *Session) Workflow() *workflow.Workflow {
 		write = sess.UI.Log.Info // progress must obey --log-format and --log-level too
 	}
 	return &workflow.Workflow{
-		Cases: sess.Cases, Stdin: sess.UI.In, Config: sess.LoadConfig, Transport: sess.transport, Version: sess.BuildID(),
+		Cases: sess.Cases, Stdin: sess.UI.In, Config: sess.LoadConfig, Transport: sess.transport, UseRoles: sess.ssh.loaded.Store, Version: sess.BuildID(),
 		Timeout: sess.Timeout, Hashes: sess.Hashes, NoQuarantine: sess.NoQuarantine, NoCanary: sess.NoCanary, Rebuild: sess.Rebuild,
 		Progress: progress.Reporter{
 			Lang: sess.UI.OutputLanguage(), Style: sess.UI.Style(),

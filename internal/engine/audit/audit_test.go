@@ -27,6 +27,8 @@ func passingInput() Input {
 	for i, h := range cfg.Hosts {
 		cfg.Hosts[i].Via = cluster.ViaSSH
 		cfg.Hosts[i].Zone, s.Facts.Hosts[i].Node.Clock.Value.Synchronized = h.Name, cluster.Is(true)
+		s.Facts.Hosts[i].Node.Clock.OK = true
+		s.Certificates = append(s.Certificates, certs.HostReport{Host: h.Name, List: &certs.List{At: s.Facts.At}})
 		s.Hosts[h.Name] = cluster.Is(HostFacts{Boot: h.Name, Backends: map[string]bool{"api": true}})
 	}
 	return s

@@ -17,7 +17,7 @@ func (d Diagnosis) AwaitsEvidence() bool {
 		hasRepair := slices.ContainsFunc(d.Repairs(), func(o Outage) bool { return o.Host == n.Host })
 		explainedElsewhere := func(l chain.Link) bool { return l.Name == cluster.LinkDNS && len(d.Repairs()) > 0 }
 		return !hasRepair && slices.ContainsFunc(n.Links, func(l chain.Link) bool {
-			return l.Pending && !explainedElsewhere(l) && !(l.State.Passed() || d.Scenario != Healthy)
+			return l.Pending && !explainedElsewhere(l) && (!l.State.Passed() || d.Scenario != Healthy)
 		})
 	})
 }

@@ -11,7 +11,7 @@ import (
 func TestVerdictNamesWhatWasNotChecked(t *testing.T) {
 	v := casefile.Verdict{Passed: true, Checks: []casefile.Check{
 		{Name: "members", Result: hasPassed},
-		{Name: "content", Result: casefile.NotApplicable, Text: i18n.New("verify.unknown", "Unknown: %v.", "etcd had compacted the data")},
+		{Name: "content", Result: casefile.NotKnown, Optional: true, Text: i18n.New("verify.unknown", "Unknown: %v.", "etcd had compacted the data")},
 		{Name: "canary", Result: casefile.NotApplicable, Text: i18n.Verbatim("The plan has none.")},
 	}}
 	var out strings.Builder

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/heal"
 	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 )
 
 const methodHealer = "heal.status"
@@ -66,6 +67,9 @@ func AgentMethods(version string, current func() cluster.Config) transport.Metho
 			}
 			return all[name](ctx, raw, progress)
 		}
+	}
+	allowed[methodAgentService] = func(context.Context, json.RawMessage, func(transport.Progress)) (any, error) {
+		return agentsetup.Service{Running: true, Version: version}, nil
 	}
 	return allowed
 }

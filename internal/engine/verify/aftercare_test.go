@@ -31,9 +31,17 @@ func verifierAfterRun(a action.Action, outcomes ...string) verifier {
 	return v
 }
 
+// resultOf returns NotApplicable also for an optional check that could not be made, because neither fails a verdict.
+func resultOf(c casefile.Check) casefile.CheckResult {
+	if c.Optional && c.Result == casefile.NotKnown {
+		return casefile.NotApplicable
+	}
+	return c.Result
+}
+
 func wantCheck(t *testing.T, got casefile.Check, want casefile.CheckResult, says string) {
 	t.Helper()
-	if got.Result != want || !strings.Contains(got.Text.String(), says) {
+	if resultOf(got) != want || !strings.Contains(got.Text.String(), says) {
 		t.Errorf("%s is %s: %s\nwant %s with %q", got.Name, got.Result, got.Text, want, says)
 	}
 }

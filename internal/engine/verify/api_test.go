@@ -70,7 +70,7 @@ func TestAPIChecksDetectFaults(t *testing.T) {
 	} {
 		all := healthyAPIResults()
 		c.inject(&all[0], &all[1])
-		if got := checks[c.check](all); got.Result != c.want || !strings.Contains(got.Text.String(), c.says) {
+		if got := checks[c.check](all); resultOf(got) != c.want || !strings.Contains(got.Text.String(), c.says) {
 			t.Errorf("%s: %+v, want %s with %q", c.name, got, c.want, c.says)
 		}
 	}

@@ -61,7 +61,7 @@ func TestControllersMustLead(t *testing.T) {
 		"a file and an old lease": {expired("--config=/s.yaml"), casefile.Failed, false},
 	} {
 		got := verifier{Subject: Subject{Facts: c.world.Facts, Plan: plan.Plan{Config: c.world.Facts.Config}}}.controllers()
-		if got.Result != c.want || got.Final != c.final || !strings.Contains(got.Text.String(), "scheduler") {
+		if resultOf(got) != c.want || got.Final != c.final || !strings.Contains(got.Text.String(), "scheduler") {
 			t.Errorf("%s: got %+v, want %s, final: %v", name, got, c.want, c.final)
 		}
 	}

@@ -42,7 +42,7 @@ func TestLinksOfEveryNodeAreVerified(t *testing.T) {
 		if got := v.links(t.Context()); got.Result != c.links || got.Final != c.final || !strings.Contains(got.Text.String(), c.says) {
 			t.Errorf("%s: got %+v, want %s with %q, final: %v", name, got, c.links, c.says, c.final)
 		}
-		if got := v.podLinks(); got.Result != c.pods {
+		if got := v.podLinks(); resultOf(got) != c.pods {
 			t.Errorf("%s: got the pod links %+v, want %s", name, got, c.pods)
 		}
 	}

@@ -17,10 +17,11 @@ func TestQuotaAfterAnAlarm(t *testing.T) {
 		{900, 1000, hasPassed, "more than 90%"},
 		{910, 1000, casefile.Failed, "91% of the quota"},
 		{1, 1000, hasPassed, "more than 1%"},
-		{900, 0, casefile.NotApplicable, "No member reports"},
+		{900, 0, casefile.NotApplicable, "no member reports"},
 	} {
 		v := verifierAfterRun(action.DisarmAlarm{}, "{}")
 		v.live = []liveMember{{LiveMember: cluster.LiveMember{DBSize: x.size, DBQuota: x.quota}}}
+		v.Facts.Hosts = []cluster.HostFacts{{Members: []cluster.MemberFacts{{Live: cluster.Is(v.live[0].LiveMember)}}}}
 		wantCheck(t, v.quota()[0], x.want, x.says)
 	}
 }

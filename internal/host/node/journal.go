@@ -17,6 +17,9 @@ const JournalLines = 4000
 // journalTail limits how many bytes of a journal are kept, because its lines can be long.
 const journalTail = 4 << 20
 
+// ErrNoEntries means that the journal could be read, but has no matching entry.
+var ErrNoEntries = i18n.Errorf("journalctl: no entries")
+
 // Journal returns the last lines of the journal regardless of their age, because an incident may
 // be investigated hours later. It runs no shell. An empty journal is an error, since it proves nothing.
 func Journal(ctx context.Context, args ...string) ([]byte, error) {
@@ -34,7 +37,7 @@ func Journal(ctx context.Context, args ...string) ([]byte, error) {
 		return nil, i18n.Errorf("journalctl: %w", err)
 	}
 	if len(bytes.TrimSpace(out)) == 0 {
-		return nil, i18n.Errorf("journalctl: no entries for %s", strings.Join(args, " "))
+		return nil, i18n.Errorf("%w for %s", ErrNoEntries, strings.Join(args, " "))
 	}
 	return out[max(0, len(out)-journalTail):], nil
 }

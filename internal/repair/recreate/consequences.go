@@ -26,7 +26,8 @@ func ConsequencesOf(r worklist.Ref, from, to map[string]any) Consequences {
 		return Consequences{Destroys: deletedWith(r, from)}
 	}
 	changes := func(path ...string) bool { return !reflect.DeepEqual(edit.Get(from, path...), edit.Get(to, path...)) }
-	c := Consequences{StartsPods: r.Is("apps/Deployment", "apps/StatefulSet", "apps/DaemonSet") && (changes("spec", "template") || changes("spec", "replicas"))}
+	rollsOut := changes("spec", "template") && !isRolloutPaused(to) || changes("spec", "replicas")
+	c := Consequences{StartsPods: r.Is("apps/Deployment", "apps/StatefulSet", "apps/DaemonSet") && rollsOut}
 	switch {
 	case from == nil:
 	case r.IsVolume() && changes("spec", "persistentVolumeReclaimPolicy"):

@@ -23,6 +23,16 @@ func partitionOf(statefulSet map[string]any) int {
 	return intAt(statefulSet, "spec", "updateStrategy", "rollingUpdate", "partition")
 }
 
+func isRolloutPaused(deployment map[string]any) bool {
+	return edit.Get(deployment, "spec", "paused") == true
+}
+
+// KeepsPodsOnRestart reports whether some pods of a workload stay when its template changes. deletesPods is true if
+// the pods that KeptPods returns are deleted.
+func KeepsPodsOnRestart(workload map[string]any, deletesPods bool) bool {
+	return isRolloutPaused(workload) || partitionOf(workload) > 0 || isOnDelete(workload) && !deletesPods
+}
+
 func isPodReady(pod map[string]any) bool {
 	return edit.Text(pod, "status", "conditions", "type=Ready", "status") == "True" && !Terminating(pod)
 }
@@ -55,11 +65,15 @@ func (a *API) KeptPods(ctx context.Context, r worklist.Ref, restarted bool) (out
 	return outdated, due, err
 }
 
-// hasFormerRevision reports whether a pod of a StatefulSet would come back with another template.
-func hasFormerRevision(statefulSet map[string]any, pod Object) bool {
-	revision := edit.Text(statefulSet, "status", "updateRevision")
+// hasFormerRevision reports whether a pod would come back with another template. Of the DaemonSets, only those
+// under OnDelete need help.
+func hasFormerRevision(workload map[string]any, pod Object) bool {
+	if generation := edit.Text(workload, "metadata", "annotations", "deprecated.daemonset.template.generation"); generation != "" {
+		return isOnDelete(workload) && edit.Text(pod.Body, "metadata", "labels", "pod-template-generation") != generation
+	}
+	revision := edit.Text(workload, "status", "updateRevision")
 	ordinal, _ := strconv.Atoi(pod.Name[strings.LastIndex(pod.Name, "-")+1:]) // a DaemonSet has no such revision
-	isUpdated := ordinal-intAt(statefulSet, "spec", "ordinals", "start") >= partitionOf(statefulSet)
+	isUpdated := ordinal-intAt(workload, "spec", "ordinals", "start") >= partitionOf(workload)
 	return revision != "" && isUpdated && edit.Text(pod.Body, "metadata", "labels", "controller-revision-hash") != revision
 }
 

@@ -8,11 +8,11 @@ import (
 
 func TestFormValuesAreNeverFlagsOrFiles(t *testing.T) {
 	for query, want := range map[string]string{
-		"recover&yes=true&source=/etc/passwd":                     "recover",
-		"restore&source=vault:newest@2026-01-02T15:04:05Z":        "restore vault:newest@2026-01-02T15:04:05Z",
-		"undelete&object=cm/a&object=role/<b>&namespace=shop&at":  "undelete cm/a role/<b> --namespace=shop",
-		"undelete&all-in=shop&source=live&revision=7":             "undelete --all-in=shop --source=live --revision=7",
-		"undo&id=0123abcd&id=g0123abcd&conflict=skip&restart=yes": "undo 0123abcd g0123abcd --conflict=skip --restart",
+		"recover&yes=true&source=/etc/passwd":                    "recover",
+		"restore&source=vault:newest@2026-01-02T15:04:05Z":       "restore vault:newest@2026-01-02T15:04:05Z",
+		"undelete&object=cm/a&object=role/<b>&namespace=shop&at": "undelete cm/a role/<b> --namespace=shop",
+		"undelete&all-in=shop&source=live&revision=7":            "undelete --all-in=shop --source=live --revision=7",
+		"undo&id=0123abcd&id=g0123abcd&conflict=skip&restart=no": "undo 0123abcd g0123abcd --conflict=skip --restart=false",
 
 		"undo":                                    "",
 		"undo&id=--yes":                           "",

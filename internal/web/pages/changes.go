@@ -43,7 +43,7 @@ type changesPage struct {
 
 const changesPerPage = 100
 
-// fill selects the rows of one page. A group that does not fit on it is listed as single changes.
+// fill selects the rows of one page. A group counts as one row, so that it can be undone as a whole.
 func (p *changesPage) fill(wanted string) {
 	kinds := map[string]bool{}
 	for _, c := range p.List.Value.Changes {
@@ -51,11 +51,17 @@ func (p *changesPage) fill(wanted string) {
 	}
 	p.Kinds = slices.Sorted(maps.Keys(kinds))
 	matching := changes.Select(p.List.Value.Changes, p.matches, p.Query == "" && p.Kind == "")
-	onPage := map[string]bool{}
-	for _, c := range paginate(&p.pager, matching, changesPerPage, wanted) {
-		onPage[c.ID] = true
+	var entries []string
+	seen, onPage := map[string]bool{}, map[string]bool{}
+	for _, c := range matching {
+		if id := cmp.Or(c.Group, c.ID); !seen[id] {
+			seen[id], entries = true, append(entries, id)
+		}
 	}
-	p.Rows = changes.Select(matching, func(c changes.Change) bool { return onPage[c.ID] }, false)
+	for _, id := range paginate(&p.pager, entries, changesPerPage, wanted) {
+		onPage[id] = true
+	}
+	p.Rows = slices.DeleteFunc(matching, func(c changes.Change) bool { return !onPage[cmp.Or(c.Group, c.ID)] })
 	for i := range p.Rows {
 		p.Rows[i].Describe()
 	}

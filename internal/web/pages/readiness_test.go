@@ -109,7 +109,7 @@ func TestPartsAreIndependent(t *testing.T) {
 	wantInOrder(t, readinessSection(loading, loaded(unreachable, nil), loaded(weeklyDrills(5), nil)), "Loading", "cp-1: no route", "!No certificates", `cx="50.0%"`, `!id="headline"`)
 	wantInOrder(t, readinessSection(loaded(audit.Audit{}, monitor.ErrCaseRunning), loaded(readiness.Expiries{Managed: true}, nil), loaded(drills.Trend{}, nil)),
 		"The audit waits", "The provider manages", "!salvor cluster certs", "has no vault")
-	wantInOrder(t, readinessSection(loaded(audit.Audit{Grade: pass}, nil), loading, loaded(drills.Trend{}, http.ErrHandlerTimeout)), "Every check", "Loading", "timeout", "!has no vault")
+	wantInOrder(t, readinessSection(loaded(audit.Audit{Grade: pass, Items: []audit.Item{{Check: "clocks", Grade: pass}}}, nil), loading, loaded(drills.Trend{}, http.ErrHandlerTimeout)), "Every check", "Loading", "timeout", "!has no vault")
 	wantInOrder(t, readinessSection(loading, loaded(readiness.Expiries{}, nil), loaded(weeklyDrills(), nil)), "No certificates", "No drill was found")
 }
 
@@ -133,7 +133,7 @@ func TestFailedDrillIsNoMeasurement(t *testing.T) {
 
 func TestOldAuditHasNoVerdict(t *testing.T) {
 	old := func(page.Cluster) page.Reading[audit.Audit] {
-		return page.Reading[audit.Audit]{Value: audit.Audit{Grade: pass}, At: time.Now().Add(-time.Hour), Loading: true}
+		return page.Reading[audit.Audit]{Value: audit.Audit{Grade: pass, Items: []audit.Item{{Check: "clocks", Grade: pass}}}, At: time.Now().Add(-time.Hour), Loading: true}
 	}
 	wantInOrder(t, readinessSection(old, loading, loading), "out of date", "!Every check")
 }

@@ -72,6 +72,9 @@ func OpenLatest(ctx context.Context, w *workflow.Workflow, arg string) (casefile
 	if err != nil {
 		return caseDir, p, nil, err
 	}
+	if w.UseRoles != nil {
+		w.UseRoles(&p.Config)
+	}
 	fleet, err := w.Fleet(p.Config)
 	if err != nil {
 		return caseDir, p, nil, err

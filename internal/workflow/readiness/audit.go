@@ -57,7 +57,9 @@ func auditDrill(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (
 	defer v.Close()
 	last, err := drills.History(ctx, w.Progress, v, cfg.Cluster, 1)
 	for _, r := range last {
-		d.At, d.Failed = r.At, r.Failed()
+		if d.At, d.Failed = r.At, r.Failed(); !d.Failed && !r.Succeeded() {
+			return d, i18n.Errorf("the last one tested nothing")
+		}
 		for _, f := range r.Findings {
 			d.Findings = append(d.Findings, f.Text)
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
-	"github.com/salvor-project/salvor/internal/host/peer"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 )
 
@@ -22,8 +21,7 @@ type nodeAgent struct {
 	expected bool
 }
 
-// readAgents asks each host about its agent. A node reaches the other hosts through their agents, so there a
-// response is the answer.
+// readAgents asks each host about its agent.
 func readAgents(ctx context.Context, fleet *rpc.Fleet, facts cluster.Facts) []nodeAgent {
 	cfg := fleet.Config
 	hosts := slices.DeleteFunc(slices.Clone(fleet.Hosts()), func(h *rpc.Host) bool { return h.Gone })
@@ -34,8 +32,6 @@ func readAgents(ctx context.Context, fleet *rpc.Fleet, facts cluster.Facts) []no
 		switch {
 		case !seen.Reached.OK:
 			a.service = cluster.UnknownLike[agentsetup.Service](seen.Reached)
-		case peer.Enabled(cfg) && cfg.IsRemote(h.Name) && configured.Agent != "":
-			a.service = cluster.Is(agentsetup.Service{Running: true, Version: seen.Reached.Value.Version})
 		default:
 			a.service = cluster.From(h.AgentService(ctx, cfg))
 		}

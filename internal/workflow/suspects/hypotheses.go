@@ -98,9 +98,9 @@ func (f *finder) addDeletedAlong(h *hypothesis, list []changes.Change) {
 		takesAlong := func(x changes.Change) bool {
 			sameCollection := x.Object.Resource == c.Object.Resource && x.Object.Namespace == c.Object.Namespace && x.Object.Kind != "Namespace"
 			isItsNamespace := x.Object.Kind == "Namespace" && x.Object.Name == c.Object.Namespace
-			return x.Action == changes.Deleted && x.Group == c.Group && (isItsNamespace || sameCollection && !f.skipsAny(x, c))
+			return x.Action == changes.Deleted && x.Command == c.Command && (isItsNamespace || sameCollection && !f.skipsAny(x, c))
 		}
-		if c.Action == changes.Deleted && c.Group != "" && !seen[c.Object.ID()] && slices.ContainsFunc(own, takesAlong) && !h.has(c) {
+		if c.Action == changes.Deleted && c.Command != "" && !seen[c.Object.ID()] && slices.ContainsFunc(own, takesAlong) && !h.has(c) {
 			h.changes = append(h.changes, c)
 		}
 		seen[c.Object.ID()] = true

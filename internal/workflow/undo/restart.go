@@ -15,13 +15,35 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
+// tryWithRestarts tries the targets, and adds the restarts that the accepted ones call for. A restart for a revert
+// that is skipped would move healthy pods to the bad values.
+func (p *planner) tryWithRestarts(ctx context.Context) (Preview, error) {
+	first := *p
+	if err := first.try(ctx); err != nil || len(first.Objects) == 0 {
+		return first.Preview, err
+	}
+	err := p.findStale(ctx, first.Objects)
+	for i := 0; i < len(p.AlsoStale) && err == nil; i++ {
+		if !p.getsNewTemplate(p.AlsoStale[i]) {
+			err = p.addStale(ctx, p.AlsoStale[i])
+		}
+	}
+	if err != nil || len(p.restarted) == 0 {
+		first.Stale, first.NotRestarted = p.Stale, p.NotRestarted
+		return first.Preview, err
+	}
+	err = p.try(ctx)
+	return p.Preview, err
+}
+
 // findStale finds the workloads that would keep the values from before the undo, and restarts them if that is wanted.
-func (p *planner) findStale(ctx context.Context) error {
+func (p *planner) findStale(ctx context.Context, accepted []Outcome) error {
 	reverted := map[string][]worklist.Ref{} // by namespace
-	for _, t := range p.targets {
-		hasNewData := slices.ContainsFunc(t.fields, func(f changes.Field) bool { return !strings.HasPrefix(f.Path, "metadata.") })
+	for _, o := range accepted {
+		t := o.Object
+		hasNewData := slices.ContainsFunc(o.Fields, func(f changes.Field) bool { return !strings.HasPrefix(f.Path, "metadata.") })
 		if t.Group == "" && (t.Kind == "ConfigMap" || t.Kind == "Secret") && hasNewData {
-			reverted[t.Namespace] = append(reverted[t.Namespace], t.Ref)
+			reverted[t.Namespace] = append(reverted[t.Namespace], t)
 		}
 	}
 	for _, namespace := range slices.Sorted(maps.Keys(reverted)) {
@@ -68,6 +90,7 @@ func (p *planner) addStale(ctx context.Context, r worklist.Ref) error {
 		return nil
 	}
 	if p.Stale = append(p.Stale, r); !p.Restart {
+		p.NotRestarted = append(p.NotRestarted, r)
 		return nil
 	}
 	i := p.indexOf(r)
@@ -79,6 +102,9 @@ func (p *planner) addStale(ctx context.Context, r worklist.Ref) error {
 		i, p.targets = len(p.targets), append(p.targets, target{Ref: r, live: live, wanted: live})
 	}
 	t := &p.targets[i]
+	if recreate.KeepsPodsOnRestart(t.wanted, p.Wait > 0) {
+		p.NotRestarted = append(p.NotRestarted, r)
+	}
 	restart := fielddiff.Field{To: time.Now().Format(time.RFC3339), // as kubectl rollout restart does
 		Path: fielddiff.Path{{Name: "spec"}, {Name: "template"}, {Name: "metadata"}, {Name: "annotations"}, {Name: recreate.RestartedAt}}}
 	t.wanted, _ = restart.Set(t.wanted)

@@ -48,6 +48,8 @@ type Preview struct {
 	Conflicts []changes.Conflict `json:"conflicts,omitempty"`
 	// Stale are the workloads whose pods read a reverted ConfigMap or Secret only when they start.
 	Stale []worklist.Ref `json:"stale,omitempty"`
+	// NotRestarted lists those of them that keep some of their pods.
+	NotRestarted []worklist.Ref `json:"notRestarted,omitempty"`
 	// Notes are about the undo as a whole.
 	Notes []i18n.Text `json:"notes,omitempty"`
 
@@ -110,18 +112,10 @@ func DryRun(ctx context.Context, fleet *rpc.Fleet, r Request) (Preview, error) {
 	for i := 0; i < len(histories) && err == nil; i++ {
 		err = p.revert(histories[i], live[i])
 	}
-	if err == nil {
-		err = p.findStale(ctx)
+	if err != nil {
+		return p.Preview, err
 	}
-	for i := 0; i < len(r.AlsoStale) && len(p.targets) > 0 && err == nil; i++ {
-		if !p.getsNewTemplate(r.AlsoStale[i]) {
-			err = p.addStale(ctx, r.AlsoStale[i])
-		}
-	}
-	if err == nil {
-		err = p.try(ctx)
-	}
-	return p.Preview, err
+	return p.tryWithRestarts(ctx)
 }
 
 type planner struct {

@@ -6,9 +6,9 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/verdict"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
 func TestHostsAndEtcdAreLeftToTheirOwnRules(t *testing.T) {
@@ -32,4 +32,8 @@ func TestALinkIsUncheckedOnlyIfNoHostHasSeenItWork(t *testing.T) {
 }
 
 // working is the result of a check that has passed.
-var working = chain.Of(stories.HealthyControlPlane().WithPrograms().Facts)[0].Links[0].State
+var working = passed(chain.Unknown)
+
+func passed[S verdict.Scale](verdict.Result[S]) verdict.Result[S] {
+	return verdict.Pass[S](verdict.Read("a fact", nil))
+}

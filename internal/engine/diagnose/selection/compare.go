@@ -65,7 +65,7 @@ func (s *sources) isWorthReading(x, best *source) bool {
 		return false
 	case !r.Covered():
 		return true
-	case r == choice.Presumed && (!x.Stored() || best.isMembersData() && s.missingQuorum(best).IsZero()):
+	case r == choice.Presumed && (!x.Stored() || best.isMembersData() && s.coversEveryQuorum(best)):
 		return true
 	}
 	return s.isSmall(x) && s.isSmall(best)

@@ -24,9 +24,6 @@ func (e *evidence) prove(x *source) (facts verdict.Evidence, doubt i18n.Text) {
 	if why := e.missingContainment(x); !why.IsZero() {
 		return nil, why
 	}
-	if x.wal.RunsOnDeletedFiles() && x.Kind == FromSurvivor {
-		return nil, i18n.Textf("Writes that %s does not have when its open files are copied are lost.", x.Member)
-	}
 	if facts = e.everyQuorum(x); len(facts) == 0 {
 		return nil, e.missingQuorum(x)
 	}
@@ -43,6 +40,7 @@ func (s *sources) everyQuorum(x *source) (facts verdict.Evidence) {
 		}
 	}
 	switch complete := history.CompleteWALs(v); {
+	case x.isStillWritten():
 	case v.QuorumServing:
 		add(slices.DeleteFunc(slices.Clone(v.Members), func(m view.Member) bool { return chain.MemberResponse(m.Facts.Live, false) != chain.Serving }), "live.linearizable")
 	case len(complete)+v.Quorum > v.Voters:
@@ -54,6 +52,10 @@ func (s *sources) everyQuorum(x *source) (facts verdict.Evidence) {
 	}
 	return facts
 }
+
+func (s *sources) coversEveryQuorum(x *source) bool { return s.everyQuorum(x).Missing().IsZero() }
+
+func (x *source) isStillWritten() bool { return x.wal.RunsOnDeletedFiles() && x.Kind == FromSurvivor }
 
 // missingAgreement describes a conflict among the members that their logs do not show.
 func (e *evidence) missingAgreement(x *source) i18n.Text {
@@ -142,6 +144,8 @@ func (s *sources) missingQuorum(x *source) i18n.Text {
 		return v.SameLineage(m) && v.IsVoter(m) && m.WALIntact() && !history.WALHasEntry(m, history.LastCommitted(v, m).Position)
 	}
 	switch {
+	case x.isStillWritten():
+		return i18n.Textf("Writes that %s does not have when its open files are copied are lost.", x.Member)
 	case len(reverted) > 0:
 		return i18n.New("candidate.reverted",
 			"The disks of %s were reverted to an earlier state. An unknown number of later writes that only they had acknowledged are lost.",

@@ -193,7 +193,7 @@ func (s *sources) mayDiffer(a, b *source) bool {
 // term, or stands for a quorum, because no write was acknowledged without a quorum.
 func (s *sources) relateWALs(inner, outer *source) choice.Relation {
 	end, committed := inner.wal.Position(), inner.wal.CommittedUpTo()
-	standsForQuorum := outer.Kind == FromQuorum || outer.Kind == FromDisks || inner.Stored() && !outer.Stored() && s.missingQuorum(outer).IsZero()
+	standsForQuorum := outer.Kind == FromQuorum || outer.Kind == FromDisks || inner.Stored() && !outer.Stored() && s.coversEveryQuorum(outer)
 	outranks := !outer.wal.Position().Less(end) || standsForQuorum
 	hasCommitted := hasEntry(outer, view.Position{Term: inner.log().TermAt(committed), Index: committed})
 	// A db that is ahead of its WAL has applied entries of which that WAL shows nothing.

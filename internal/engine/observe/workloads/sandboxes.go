@@ -3,6 +3,7 @@ package workloads
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/host/logscan"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 const (
@@ -26,12 +28,37 @@ const (
 )
 
 // ownSandboxFailures reads the kubelet's log. Without it, only pods that all have their sandboxes show that none fails.
+// A kubelet that is quiet, or logs to a file, has no entries in the journal. Then the Events of the waiting pods tell.
 func (n Node) ownSandboxFailures(ctx context.Context, pods []corev1.Pod) (found []cluster.SandboxFailure, whyUnknown string) {
 	log, err := n.KubeletLog(ctx)
-	if err != nil && slices.ContainsFunc(pods, lacksSandbox) {
-		return nil, err.Error()
+	attempts, asked := logscan.SandboxFailures(log, n.Name), map[string]bool{}
+	for _, p := range pods {
+		if err == nil || !lacksSandbox(p) || asked[p.Namespace] {
+			continue
+		}
+		if asked[p.Namespace] = true; !errors.Is(err, node.ErrNoEntries) {
+			return nil, err.Error()
+		}
+		reported, err := n.reportedFailures(ctx, p.Namespace)
+		if err != nil {
+			return nil, err.Error()
+		}
+		attempts = append(attempts, slices.DeleteFunc(reported, func(f cluster.SandboxFailure) bool { return f.Node != n.Name })...)
 	}
-	return NodeFailure(logscan.SandboxFailures(log, n.Name), pods, time.Now()), ""
+	return NodeFailure(attempts, pods, time.Now()), ""
+}
+
+// reportedFailures returns the recent failures in the Events of a namespace.
+func (n Node) reportedFailures(ctx context.Context, namespace string) (found []cluster.SandboxFailure, err error) {
+	events, err := n.API.SandboxEvents(ctx, namespace)
+	for _, e := range events {
+		f := cluster.SandboxFailure{Node: e.Source.Host, Pod: e.InvolvedObject.Namespace + "/" + e.InvolvedObject.Name, Error: e.Message,
+			Attempts: int(max(e.Count, 1)), First: e.FirstTimestamp.UTC(), Last: e.LastTimestamp.UTC()}
+		if f.Node != "" && time.Since(f.Last) < eventWindow {
+			found = append(found, f)
+		}
+	}
+	return found, err
 }
 
 func lacksSandbox(p corev1.Pod) bool {
@@ -52,19 +79,17 @@ func (n Node) otherSandboxFailures(ctx context.Context) (found []cluster.Sandbox
 	}
 	byNode, last := map[string][]cluster.SandboxFailure{}, map[string]int64{}
 	for _, namespace := range namespaces {
-		events, _ := n.API.SandboxEvents(ctx, namespace)
-		for _, e := range events {
-			f := cluster.SandboxFailure{Node: e.Source.Host, Pod: e.InvolvedObject.Namespace + "/" + e.InvolvedObject.Name, Error: e.Message,
-				Attempts: int(max(e.Count, 1)), First: e.FirstTimestamp.UTC(), Last: e.LastTimestamp.UTC()}
-			if f.Node != n.Name && f.Node != "" && time.Since(f.Last) < eventWindow {
+		reported, _ := n.reportedFailures(ctx, namespace)
+		for _, f := range reported {
+			if f.Node != n.Name {
 				byNode[f.Node], last[f.Node] = append(byNode[f.Node], f), max(last[f.Node], f.Last.Unix())
 			}
 		}
 	}
 	newestFirst := func(a, b string) int { return cmp.Or(cmp.Compare(last[b], last[a]), cmp.Compare(a, b)) }
-	for _, node := range slices.SortedFunc(maps.Keys(byNode), newestFirst)[:min(len(byNode), maxExamined)] {
-		if pods, err := n.API.ActivePodsOn(ctx, node); err == nil {
-			found = append(found, NodeFailure(byNode[node], pods, time.Now())...)
+	for _, name := range slices.SortedFunc(maps.Keys(byNode), newestFirst)[:min(len(byNode), maxExamined)] {
+		if pods, err := n.API.ActivePodsOn(ctx, name); err == nil {
+			found = append(found, NodeFailure(byNode[name], pods, time.Now())...)
 		}
 	}
 	return found

@@ -295,7 +295,7 @@ func (m *creator) write(ctx context.Context, o staged, live map[string]any, foun
 	}
 	body := recreate.PauseUntilRestored(recreate.Object{Ref: i.Ref, Body: o.body}, mergedInto)
 	if found {
-		if err := checkApproved(i, live, body); err != nil {
+		if err := m.checkConsequences(i, live, body); err != nil {
 			return err
 		}
 		if err := m.log.save(i, live); err != nil {

@@ -48,7 +48,7 @@ func (m *creator) editOne(ctx context.Context, i worklist.Item) error {
 	if len(conflicts) > 0 {
 		return rejectf(http.StatusBadRequest, "%s changed after the plan was made: run salvor undo again", strings.Join(conflicts, ", "))
 	}
-	if err := cmp.Or(checkApproved(i, live, body), m.checkSchema(ctx, i, e, body)); err != nil {
+	if err := cmp.Or(m.checkConsequences(i, live, body), m.checkAdmitted(ctx, i, e, body)); err != nil {
 		return err
 	}
 	if isDone := reflect.DeepEqual(body, live); !wasBegun || !isDone {
@@ -62,26 +62,34 @@ func (m *creator) editOne(ctx context.Context, i worklist.Item) error {
 	return m.update(ctx, staged{i, body, e.Managers()})
 }
 
-// checkApproved refuses a write that would destroy data, unless the plan has shown that.
-func checkApproved(i worklist.Item, live, body map[string]any) error {
-	if data := recreate.ConsequencesOf(i.Ref, live, body).Destroys; !data.IsZero() && !i.Destroys {
-		return rejectf(http.StatusBadRequest, "it would now delete %s, which the plan has not shown: make a new plan", data)
+// checkConsequences refuses a write that would destroy data, unless the plan has shown that. It also refuses to start
+// pods on a ConfigMap or Secret that could not be reverted.
+func (m *creator) checkConsequences(i worklist.Item, live, body map[string]any) error {
+	c := recreate.Edit{From: live, To: body}.Consequences(i.Ref, i.Change)
+	if !c.Destroys.IsZero() && !i.Destroys {
+		return rejectf(http.StatusBadRequest, "it would now delete %s, which the plan has not shown: make a new plan", c.Destroys)
+	}
+	for _, n := range recreate.Needs(recreate.Object{Ref: i.Ref, Body: body}) {
+		if c.StartsPods && m.refused[n.Need] {
+			return rejectf(http.StatusFailedDependency, "it depends on %s %s", n.Kind, n.Name)
+		}
 	}
 	return nil
 }
 
-// checkSchema postpones the edit of a custom resource while the API server still drops its fields, as it does for
-// a moment after the same plan has changed the CRD.
-func (m *creator) checkSchema(ctx context.Context, i worklist.Item, e recreate.Edit, body map[string]any) error {
+// checkAdmitted postpones an edit while the API server drops or resets its fields. The plan could not test that if it
+// also changes the CRD or admission control, and such a change takes a moment to have its effect.
+func (m *creator) checkAdmitted(ctx context.Context, i worklist.Item, e recreate.Edit, body map[string]any) error {
 	definition := recreate.Object{Ref: i.Ref}.Definition().ID()
-	if !i.Custom() || i.Change != worklist.Edited || !slices.ContainsFunc(m.Objects, func(o worklist.Item) bool { return o.ID() == definition }) {
+	isGate := func(o worklist.Item) bool { return o.IsAdmission() || i.Custom() && o.ID() == definition }
+	if i.Change != worklist.Edited || !slices.ContainsFunc(m.Objects, isGate) {
 		return nil
 	}
 	after, _, err := m.api.Replace(ctx, i.Path(), body, client.WriteOptions{Manager: m.Manager, Dry: true})
 	if paths := e.UnchangedIn(after); err == nil && len(paths) > 0 {
-		return rejectf(http.StatusConflict, "its CRD does not admit %s", strings.Join(paths, ", "))
+		return rejectf(http.StatusConflict, "its CRD or admission control does not keep %s", strings.Join(paths, ", "))
 	}
-	return err
+	return nil // the write itself reports any other error
 }
 
 func (m *creator) update(ctx context.Context, o staged) error {

@@ -184,18 +184,28 @@ func (b *undoer) reasonToKeep(ctx context.Context, n Record, live map[string]any
 		return i18n.Textf("it has since been deleted and created again"), nil
 	case mark != n.Fingerprint:
 		return i18n.Textf("it has since been modified"), nil
+	case n.Is("apps/StatefulSet") && (!n.Replaced || n.Change == worklist.Recreated):
+		return wouldDelete(n.Ref, live, nil), nil
 	case n.Replaced:
 		former, _, err := b.log.loadSaved(n.Item)
-		if data := recreate.ConsequencesOf(n.Ref, live, former).Destroys; former != nil && !data.IsZero() {
-			return i18n.Textf("its former version would delete %s", data), nil
+		if former == nil {
+			return i18n.Text{}, err
 		}
-		return i18n.Text{}, err
+		return wouldDelete(n.Ref, live, former), nil
 	}
 	held, err := b.api.Contents(ctx, n.Ref, live)
 	if err != nil || len(held) == 0 {
 		return i18n.Text{}, err
 	}
 	return i18n.Textf("it contains other objects: %s", strings.Join(held, ", ")), nil
+}
+
+// wouldDelete says which data a write would destroy, or returns the zero Text.
+func wouldDelete(r worklist.Ref, from, to map[string]any) i18n.Text {
+	if data := recreate.ConsequencesOf(r, from, to).Destroys; !data.IsZero() {
+		return i18n.Textf("the rollback would delete %s", data)
+	}
+	return i18n.Text{}
 }
 
 // undo restores the object that a write replaced, or deletes the one that it created.
