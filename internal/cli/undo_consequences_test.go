@@ -18,7 +18,7 @@ func TestIntegrationUndoConsequences(t *testing.T) {
 	s := newAPIFixture(t)
 	s.runPods(",persistentvolume-binder,horizontalpodautoscaling,pvc-protection,pv-protection")
 	s.apply(shopManifest)
-	for _, step := range []func(){s.undoKeepsClaims, s.undoKeepsADisk, s.undoReplacesStuckPods, s.undoLeavesTheAutoscaler, s.undoKeepsToItsNamespace,
+	for _, step := range []func(){s.undoKeepsClaims, s.rollbackKeepsClaims, s.skippedRevertRestartsNothing, s.undoKeepsADisk, s.undoReplacesStuckPods, s.undoLeavesTheAutoscaler, s.undoKeepsToItsNamespace,
 		s.undoKeepsWhatWasEditedMeanwhile, s.undoesADefinitionAndItsResource, s.undoesAPolicyAndWhatItBlocks, s.undoReportsPodsThatDoNotRun} {
 		step()
 	}
@@ -47,6 +47,24 @@ func (s apiFixture) undoKeepsClaims() {
 	dir := s.wantOutput(exit.OK, "undo --yes "+s.newestChange("sts/loki"))
 	s.wantOutput(exit.OK, "case rollback --yes "+dir, "UNCHANGED: 1", "would delete the PVCs data-loki-0")
 	s.wantField(set, "spec replicas", "1")
+}
+
+func (s apiFixture) rollbackKeepsClaims() {
+	const set = "/apis/apps/v1/namespaces/shop/statefulsets/queue"
+	s.statefulSet("queue", "replicas: 1, persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}")
+	s.kubectl("delete sts/queue -n shop --cascade=orphan")
+	dir := s.wantOutput(exit.OK, "undo --yes --wait 0 "+s.newestChange("sts/queue"))
+	s.wantOutput(exit.OK, "case rollback --yes "+dir, "UNCHANGED: 1", "would delete StatefulSet shop/queue")
+	s.wantField(set, "spec replicas", "1")
+}
+
+// The pods still run on the good values, and a restart would give them the bad ones.
+func (s apiFixture) skippedRevertRestartsNothing() {
+	s.kubectl("create secret generic cache -n shop --from-literal=size=good")
+	s.statefulSet("cache", "replicas: 1")
+	s.kubectl(`patch secret cache -n shop -p {"immutable":true,"stringData":{"size":"bad"}}`)
+	s.wantOutput(exit.Refused, "undo --yes "+s.newestChange("secret/cache"))
+	s.wantField("/apis/apps/v1/namespaces/shop/statefulsets/cache", "spec template metadata annotations", absent)
 }
 
 func (s apiFixture) undoKeepsADisk() {

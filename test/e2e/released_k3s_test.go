@@ -24,7 +24,7 @@ func TestIntegrationReleasedK3sBackup(t *testing.T) {
 		a.salvor("vault check"+vault).want(t, 0, "intact")
 		refused := a.salvor("vault get --bundle bundle" + vault) // that key file names no signer
 		refused.want(t, 20, "--trust")
-		vault += " --trust " + regexp.MustCompile(`salvor-verify-1:[\w+/=-]+`).FindString(refused.out)
+		vault += " --trust " + regexp.MustCompile(`salvor-verify-1:[\w+/=-]+`).FindString(refused.err)
 		a.salvor("vault get --bundle bundle"+vault).want(t, 0)
 		a.salvor(fmt.Sprint("export vault:newest --to out --recipient ", key.Recipient(), vault)).want(t, 0)
 

@@ -85,11 +85,11 @@ func TestGrades(t *testing.T) {
 		{"warn load-balancer", func(s *Input) {
 			k := &s.Facts.Config.Kubernetes
 			k.Nodes = append(k.Nodes, cluster.Node{Host: "hm2", API: "https://b:6443", APIServer: cluster.Component{Systemd: "b"}})
-			s.Facts.Config.Hosts[1].Address, s.Certificates = "root@lb", nil
+			s.Facts.Config.Hosts[1].Address, s.Certificates = "root@lb", s.Certificates[2:]
 		}},
 		{"warn api-versions", first(HostFacts{Dropped: cluster.Is(map[string]string{"old": "1.40"})})},
 		{"warn volumes", func(s *Input) { s.Objects.Value.Volumes = []inventory.Volume{{Phase: "Bound"}} }},
-		{"unknown write-caches load-balancer rebuild api-versions", func(s *Input) { s.Hosts["hm1"] = cluster.Unknown[HostFacts]("away") }},
+		{"unknown failure-domains write-caches load-balancer rebuild api-versions", func(s *Input) { s.Hosts["hm1"] = cluster.Unknown[HostFacts]("away") }},
 	} {
 		s := passingInput()
 		x.spoil(&s)
