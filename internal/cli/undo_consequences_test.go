@@ -63,7 +63,7 @@ func (s apiFixture) skippedRevertRestartsNothing() {
 	s.kubectl("create secret generic cache -n shop --from-literal=size=good")
 	s.statefulSet("cache", "replicas: 1")
 	s.kubectl(`patch secret cache -n shop -p {"immutable":true,"stringData":{"size":"bad"}}`)
-	s.wantOutput(exit.Refused, "undo --yes "+s.newestChange("secret/cache"))
+	s.wantOutput(exit.Findings, "undo --yes "+s.newestChange("secret/cache"))
 	s.wantField("/apis/apps/v1/namespaces/shop/statefulsets/cache", "spec template metadata annotations", absent)
 }
 

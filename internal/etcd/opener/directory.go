@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/archive"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
 // The limits on the search of a directory. After enoughBytes have been decompressed, older archives are
@@ -69,16 +70,22 @@ func (s *search) list(ctx context.Context, dir string, depth int) (all []dirEntr
 	if s.listed += len(entries); s.listed > maxDirEntries {
 		return nil, i18n.Errorf("%s has more than %d files: name the snapshot, or a directory closer to it", s.name, maxDirEntries)
 	}
+	if isKubesprayBackup(ctx, dir) {
+		entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return e.Name() == "member" })
+	}
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
 		info, err := os.Stat(path)
 		switch {
 		case err != nil:
 			s.skip(path, err)
-		case info.Mode().IsRegular() || info.IsDir() && isDataDir(path):
+		case info.Mode().IsRegular() || info.IsDir() && isDataDir(path) && !isKubesprayBackup(ctx, path):
 			saved := timeInName(strings.TrimPrefix(path, filepath.Clean(s.name)), info.ModTime())
 			all = append(all, dirEntry{path, info.IsDir(), info.ModTime(), saved})
-		case e.IsDir() && depth < maxDirDepth && !strings.HasPrefix(e.Name(), "salvor-snapshot-"):
+		case !e.IsDir() || strings.HasPrefix(e.Name(), "salvor-snapshot-"):
+		case depth == maxDirDepth:
+			s.skip(path, i18n.Errorf("it is more than %d levels deep: name a directory closer to it", maxDirDepth))
+		default:
 			below, err := s.list(ctx, path, depth+1)
 			if err != nil {
 				return nil, err
@@ -87,6 +94,25 @@ func (s *search) list(ctx context.Context, dir string, depth int) (all []dirEntr
 		}
 	}
 	return all, ctx.Err()
+}
+
+// isKubesprayBackup reports whether dir has a snapshot beside the output of the v2 command `etcdctl backup`, which
+// looks like a data dir but has no keys.
+func isKubesprayBackup(ctx context.Context, dir string) bool {
+	if !dateInName.MatchString(filepath.Base(dir)) {
+		return false
+	}
+	if _, err := os.Stat(filepath.Join(dir, "snapshot.db")); err != nil {
+		return false
+	}
+	const largestWithoutKeys = 32 << 10
+	path := filepath.Join(dir, "member", "snap", "db")
+	info, err := os.Stat(path)
+	if err != nil || info.Size() > largestWithoutKeys {
+		return errors.Is(err, os.ErrNotExist)
+	}
+	db, _ := datadir.ReadMetadata(ctx, path) // it lacks buckets that a real db has
+	return db.Revision <= 1
 }
 
 // timeInName returns the last time in a path, or else fallback. Unlike a file's time, it survives a download.

@@ -75,7 +75,7 @@ func Open(ctx context.Context, name string, o Options) (*Input, error) {
 	}
 	s := newSearch(name, o)
 	switch {
-	case info.IsDir() && isDataDir(name):
+	case info.IsDir() && isDataDir(name) && !isKubesprayBackup(ctx, name):
 		s.consider(ctx, s.newDataDir(name, name, info.ModTime()))
 		if s.best.WAL == filepath.Join(name, "member", "wal") {
 			s.addFilesBeside(ctx)
