@@ -63,7 +63,7 @@ func (e *evidence) revisionsLost(x *source) cluster.Known[int64] {
 // unrelatedTo returns a copy that is known neither to come before x nor after it, or nil.
 func (e *evidence) unrelatedTo(x *source) *source {
 	for _, other := range e.toContain {
-		if !x.competes && x.Stored() {
+		if !x.competes && !x.outlived && x.Stored() {
 			break // it was not compared
 		}
 		isCovered := e.relate(other, x).Covered() || x == e.best && other.competes && !slices.Contains(e.rivals, other)

@@ -7,6 +7,7 @@ package selection
 
 import (
 	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/choice"
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -79,6 +80,9 @@ func (s *sources) decide() (d decision) {
 	for _, i := range result.Rivals {
 		d.rivals = append(d.rivals, s.contenders[i])
 	}
+	if s.dropOutlived(append([]*source{d.best}, d.rivals...)) {
+		return s.decide()
+	}
 	d = s.resolve(d)
 	d.rivals = slices.DeleteFunc(d.rivals, func(x *source) bool { return x == d.best })
 	if unread, found := unreadNewerSnapshot(s.v, d.best); found && !newEvidence(s, d).loss(d.best).Proven {
@@ -126,6 +130,8 @@ func (s *sources) explain(x *source, c Candidate, d decision) i18n.Text {
 		return oneOfTwoHistories(c.ID)
 	case !x.Why.IsZero():
 		return x.Why
+	case x.outlived:
+		return i18n.Textf("not chosen: its data is from %s, and the cluster has long gone on without it", x.data.Written.UTC().Format(time.DateOnly))
 	case x.isSuperseded():
 		return i18n.Textf("not chosen: the cluster was restored after it was taken")
 	case d.best == nil:

@@ -25,6 +25,8 @@ type source struct {
 	ownContents, contents string
 	// competes is true if the source takes part in the choice.
 	competes bool
+	// outlived is true if it does not, because the cluster has long gone on without it.
+	outlived bool
 }
 
 // sources holds the copies of the data for one selection. It implements choice.Evidence.

@@ -1,0 +1,50 @@
+package selection
+
+import (
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/choice"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// outlivedAfter is how much newer than a copy a backup must be to show that the operator has given that copy up.
+const outlivedAfter = 14 * 24 * time.Hour
+
+// dropOutlived takes the outlived copies out of the choice, if one of them is among the rivals. It reports whether
+// it has done so.
+func (s *sources) dropOutlived(rivals []*source) bool {
+	if s.v.QuorumServing || len(rivals) < 2 || !slices.ContainsFunc(rivals, s.isOutlived) {
+		return false
+	}
+	for _, x := range s.contenders {
+		x.outlived = s.isOutlived(x)
+		x.competes = !x.outlived
+	}
+	s.contenders = slices.DeleteFunc(s.contenders, func(x *source) bool { return x.outlived })
+	return true
+}
+
+// isOutlived reports whether the cluster has gone on without a file, and was backed up much later.
+func (s *sources) isOutlived(x *source) bool {
+	return x.Stored() && x.Kind != FromVault && !x.data.Written.IsZero() && slices.ContainsFunc(s.contenders, func(later *source) bool {
+		isSound := later.isBackup() && !later.data.Unverified && !slices.ContainsFunc(later.vault, func(b *cluster.BackupFacts) bool { return b.Untrusted })
+		isMuchLater := later.data.Written.Sub(x.data.Written) >= outlivedAfter && !choice.ClearlyAfter(later.data.Written, s.v.Facts.At)
+		return isSound && isMuchLater && s.hasSucceeded(later, x)
+	})
+}
+
+// hasSucceeded confirms the times of two copies, because a clock can be wrong. A later cluster must be the one on
+// these hosts, and must be in use: it may have been set up by mistake, in place of a recovery.
+func (s *sources) hasSucceeded(later, old *source) bool {
+	if !old.data.IsOtherCluster(later.data) {
+		return later.data.Revision >= old.data.Revision
+	}
+	isOnTheseHosts := s.isExpected(later) || slices.ContainsFunc(later.db.Members, func(e cluster.MemberEntry) bool {
+		return cluster.SharesURL(e.PeerURLs, s.v.Facts.Config.KnownPeerURLs())
+	})
+	_, before := ContentsOf(s.v, old.Candidate)
+	_, now := ContentsOf(s.v, later.Candidate)
+	isInUse := later.data.Revision >= cluster.YoungClusterLimit && before.OK && 3*now.Value.Objects >= before.Value.Objects
+	return isOnTheseHosts && isInUse && !s.isExpected(old)
+}
