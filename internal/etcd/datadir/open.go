@@ -3,6 +3,8 @@ package datadir
 import (
 	"cmp"
 	"context"
+	"io"
+	"os"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -73,6 +75,28 @@ func openAt(ctx context.Context, path string, revision int64) (dbFile *bolt.File
 
 // ErrConcurrentWrite means that etcd wrote to a db while it was being read without a lock.
 var ErrConcurrentWrite = i18n.Errorf("etcd wrote to the db while it was being read: stop etcd, or save a snapshot and inspect that instead")
+
+// ReadIdle passes the bytes of a db to read, also if etcd has it open. It returns ErrConcurrentWrite if etcd has
+// committed meanwhile.
+func ReadIdle(dbPath string, read func(r io.Reader, size int64) error) error {
+	dbFile, err := bolt.Open(dbPath)
+	if err != nil {
+		return err
+	}
+	defer dbFile.Close()
+	f, err := os.Open(dbPath)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if err := read(io.LimitReader(f, dbFile.Size), dbFile.Size); err != nil {
+		return err
+	}
+	if !dbFile.Unchanged() {
+		return ErrConcurrentWrite
+	}
+	return nil
+}
 
 // watchEvery is the number of leaves, about 4 MiB, between checks for a commit during an unlocked
 // read.

@@ -97,6 +97,9 @@ func openStored(ctx context.Context, cfg cluster.Config, stateDir string, source
 	if keys.damage, err = in.Verify(ctx); err != nil {
 		return keys, err
 	}
+	if err := in.CopyLockedDB(ctx); err != nil {
+		return keys, err
+	}
 	db, err := storedDB(ctx, in, source.Kind)
 	if err == nil {
 		keys.Lookup, err = datadir.OpenLookup(ctx, db, revision)
