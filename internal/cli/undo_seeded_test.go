@@ -215,7 +215,13 @@ func checkSeed(t *testing.T, vault etcdFixture, all, some seededWorld, random *r
 	}
 	var preview undo.Preview
 	all.decodeOutput(exit.OK, line+" --dry-run", &preview)
-	out := all.salvor(exit.OK, strings.Fields(line+" --yes --accept-loss unknown")...)
+	code := exit.OK
+	for _, o := range preview.Skipped {
+		if code = exit.Findings; !strings.Contains(o.Why.String(), "since been deleted") {
+			t.Errorf("%s is skipped: %s", o.Object, o.Why)
+		}
+	}
+	out := all.salvor(code, strings.Fields(line+" --yes --accept-loss unknown")...)
 	compared := 0
 	for _, o := range seededObjects() {
 		if slices.ContainsFunc(preview.Conflicts, func(c changes.Conflict) bool { return c.Object.Name == o.Name }) {

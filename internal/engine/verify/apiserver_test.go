@@ -26,7 +26,7 @@ func TestIntegrationThroughARealAPIServer(t *testing.T) {
 		if i := slices.IndexFunc(all, func(c casefile.Check) bool { return c.Name == name }); i >= 0 {
 			return all[i]
 		}
-		return casefile.Check{Name: name}
+		return casefile.Check{}
 	}
 
 	got := v.api(t.Context()) // the plan excludes host a
