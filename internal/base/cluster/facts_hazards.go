@@ -12,6 +12,8 @@ type Hazards struct {
 	// System is the UID of the namespace kube-system, which identifies the Kubernetes cluster. It is
 	// empty if the data has no such namespace.
 	System string `json:"system,omitempty"`
+	// Founded is when that namespace was created.
+	Founded time.Time `json:"founded,omitzero"`
 	// Renewed is when a Lease in kube-system was last renewed. It dates the data itself, and unlike a
 	// modification time does not change when the file is copied.
 	Renewed time.Time `json:"renewed,omitzero"`

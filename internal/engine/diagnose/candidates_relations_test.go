@@ -293,7 +293,7 @@ func TestACopyThatTheClusterHasLongOutlivedIsNoRival(t *testing.T) {
 	}{
 		"a dead cluster":                {func(*stories.World, file, file) {}, false},
 		"it ended last week":            {func(w *stories.World, old, _ file) { old.Hazards.Value.Renewed = w.Facts.At.Add(-7 * day) }, true},
-		"its successor is young":        {func(_ *stories.World, _, last file) { last.DB.Value.Revision = 900 }, true},
+		"its successor is young":        {func(w *stories.World, _, last file) { last.Hazards.Value.Founded = w.Facts.At.Add(-day) }, true},
 		"its successor is nearly empty": {func(_ *stories.World, _, last file) { last.Hazards.Value.Objects = 60 }, true},
 		"a time in the future":          {func(w *stories.World, _, last file) { last.Hazards.Value.Renewed = w.Facts.At.Add(day) }, true},
 		"a clock that was set back":     {func(_ *stories.World, old, _ file) { old.Hazards.Value.System = "uid" }, true},
@@ -303,6 +303,7 @@ func TestACopyThatTheClusterHasLongOutlivedIsNoRival(t *testing.T) {
 		withSnapshot(w, "last", 30_000, saved(w, time.Hour))
 		old, last := &w.Facts.Hosts[0].Snapshots[0], &w.Facts.Hosts[0].Snapshots[1]
 		old.Hazards.Value.System, old.Hazards.Value.Objects, last.Hazards.Value.Objects = "earlier", 200, 100
+		last.Hazards.Value.Founded = w.Facts.At.Add(-89 * day)
 		x.change(w, old, last)
 		if _, c := chosen(w); c.NeedsName != x.needsName || !x.needsName && c.Path != "last" {
 			t.Errorf("%s: chose %q with named = %t", name, c.Path, c.NeedsName)

@@ -89,13 +89,26 @@ func ReadIdle(dbPath string, read func(r io.Reader, size int64) error) error {
 		return err
 	}
 	defer f.Close()
-	if err := read(io.LimitReader(f, dbFile.Size), dbFile.Size); err != nil {
+	if err := read(idleReader{io.LimitReader(f, dbFile.Size), dbFile}, dbFile.Size); err != nil {
 		return err
 	}
 	if !dbFile.Unchanged() {
 		return ErrConcurrentWrite
 	}
 	return nil
+}
+
+// idleReader fails once etcd has committed, so that the db of a busy member is not read to its end in vain.
+type idleReader struct {
+	io.Reader
+	db *bolt.File
+}
+
+func (r idleReader) Read(p []byte) (int, error) {
+	if !r.db.Unchanged() {
+		return 0, ErrConcurrentWrite
+	}
+	return r.Reader.Read(p)
 }
 
 // watchEvery is the number of leaves, about 4 MiB, between checks for a commit during an unlocked

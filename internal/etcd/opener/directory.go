@@ -99,20 +99,15 @@ func (s *search) list(ctx context.Context, dir string, depth int) (all []dirEntr
 // isKubesprayBackup reports whether dir has a snapshot beside the output of the v2 command `etcdctl backup`, which
 // looks like a data dir but has no keys.
 func isKubesprayBackup(ctx context.Context, dir string) bool {
-	if !dateInName.MatchString(filepath.Base(dir)) {
-		return false
-	}
 	if _, err := os.Stat(filepath.Join(dir, "snapshot.db")); err != nil {
 		return false
 	}
-	const largestWithoutKeys = 32 << 10
-	path := filepath.Join(dir, "member", "snap", "db")
-	info, err := os.Stat(path)
-	if err != nil || info.Size() > largestWithoutKeys {
-		return errors.Is(err, os.ErrNotExist)
+	db, err := datadir.ReadMetadata(ctx, filepath.Join(dir, "member", "snap", "db"))
+	if errors.Is(err, os.ErrNotExist) { // a WAL alone may have every write
+		logs, _ := os.ReadDir(filepath.Join(dir, "member", "wal"))
+		return len(logs) == 0
 	}
-	db, _ := datadir.ReadMetadata(ctx, path) // it lacks buckets that a real db has
-	return db.Revision <= 1
+	return err == nil && db.Revision <= 1
 }
 
 // timeInName returns the last time in a path, or else fallback. Unlike a file's time, it survives a download.

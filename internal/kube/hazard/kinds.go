@@ -21,7 +21,7 @@ func (s *Scan) scanKind(key string, p kube.ObjectKey, value []byte, o kube.Metad
 	case namespaces:
 		s.namespaces[p.Name] = o.Labels
 		if p.Name == "kube-system" {
-			s.out.System = o.UID
+			s.out.System, s.out.Founded = o.UID, o.Created.UTC()
 		}
 	case "services/specs":
 		s.services[p.Namespace+"/"+p.Name] = true

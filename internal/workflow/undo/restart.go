@@ -22,10 +22,10 @@ func (p *planner) tryWithRestarts(ctx context.Context) (Preview, error) {
 	if err := first.try(ctx); err != nil || len(first.Objects) == 0 {
 		return first.Preview, err
 	}
-	err := p.findStale(ctx, first.Objects)
+	err := p.findStale(ctx, first.Preview)
 	for i := 0; i < len(p.AlsoStale) && err == nil; i++ {
 		if !p.getsNewTemplate(p.AlsoStale[i]) {
-			err = p.addStale(ctx, p.AlsoStale[i])
+			err = p.addStale(ctx, p.AlsoStale[i], p.Restart)
 		}
 	}
 	if err != nil || len(p.restarted) == 0 {
@@ -37,12 +37,12 @@ func (p *planner) tryWithRestarts(ctx context.Context) (Preview, error) {
 }
 
 // findStale finds the workloads that would keep the values from before the undo, and restarts them if that is wanted.
-func (p *planner) findStale(ctx context.Context, accepted []Outcome) error {
+func (p *planner) findStale(ctx context.Context, tried Preview) error {
 	reverted := map[string][]worklist.Ref{} // by namespace
-	for _, o := range accepted {
+	for _, o := range tried.Objects {
 		t := o.Object
 		hasNewData := slices.ContainsFunc(o.Fields, func(f changes.Field) bool { return !strings.HasPrefix(f.Path, "metadata.") })
-		if t.Group == "" && (t.Kind == "ConfigMap" || t.Kind == "Secret") && hasNewData {
+		if isSource(t) && hasNewData {
 			reverted[t.Namespace] = append(reverted[t.Namespace], t)
 		}
 	}
@@ -55,8 +55,9 @@ func (p *planner) findStale(ctx context.Context, accepted []Outcome) error {
 				isStale := func(source worklist.Ref) bool {
 					return readsAtStart(recreate.Object{Ref: r, Body: p.wantedOr(r, edit.Map(item))}, source)
 				}
+				staysBad := func(o Outcome) bool { return o.Object.Namespace == namespace && isSource(o.Object) && isStale(o.Object) }
 				if err == nil && slices.ContainsFunc(reverted[namespace], isStale) {
-					err = p.addStale(ctx, r)
+					err = p.addStale(ctx, r, p.Restart && !slices.ContainsFunc(tried.Skipped, staysBad))
 				}
 			}
 			if err != nil {
@@ -66,6 +67,8 @@ func (p *planner) findStale(ctx context.Context, accepted []Outcome) error {
 	}
 	return nil
 }
+
+func isSource(r worklist.Ref) bool { return r.Is("/ConfigMap", "/Secret") }
 
 func (p *planner) indexOf(r worklist.Ref) int {
 	return slices.IndexFunc(p.targets, func(t target) bool { return t.ID() == r.ID() })
@@ -85,11 +88,11 @@ func (p *planner) getsNewTemplate(r worklist.Ref) bool {
 }
 
 // addStale restarts a workload even if its template is reverted too, because pods of that template may have started since.
-func (p *planner) addStale(ctx context.Context, r worklist.Ref) error {
+func (p *planner) addStale(ctx context.Context, r worklist.Ref, restarts bool) error {
 	if slices.Contains(p.Stale, r) {
 		return nil
 	}
-	if p.Stale = append(p.Stale, r); !p.Restart {
+	if p.Stale = append(p.Stale, r); !restarts {
 		p.NotRestarted = append(p.NotRestarted, r)
 		return nil
 	}

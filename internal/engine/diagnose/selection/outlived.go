@@ -35,16 +35,17 @@ func (s *sources) isOutlived(x *source) bool {
 }
 
 // hasSucceeded confirms the times of two copies, because a clock can be wrong. A later cluster must be the one on
-// these hosts, and must be in use: it may have been set up by mistake, in place of a recovery.
+// these hosts, and must have been in use for long: it may have been set up by mistake, in place of a recovery.
 func (s *sources) hasSucceeded(later, old *source) bool {
 	if !old.data.IsOtherCluster(later.data) {
-		return later.data.Revision >= old.data.Revision
+		return later.data.Revision >= old.data.Revision && !s.isHiddenByBump(old, later)
 	}
 	isOnTheseHosts := s.isExpected(later) || slices.ContainsFunc(later.db.Members, func(e cluster.MemberEntry) bool {
 		return cluster.SharesURL(e.PeerURLs, s.v.Facts.Config.KnownPeerURLs())
 	})
 	_, before := ContentsOf(s.v, old.Candidate)
 	_, now := ContentsOf(s.v, later.Candidate)
-	isInUse := later.data.Revision >= cluster.YoungClusterLimit && before.OK && 3*now.Value.Objects >= before.Value.Objects
+	isOld := !now.Value.Founded.IsZero() && later.data.Written.Sub(now.Value.Founded) >= outlivedAfter
+	isInUse := isOld && before.OK && 3*now.Value.Objects >= before.Value.Objects
 	return isOnTheseHosts && isInUse && !s.isExpected(old)
 }
