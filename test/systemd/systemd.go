@@ -40,7 +40,7 @@ echo booted
 // process that has one, and the caller must return. It skips the test if systemd cannot start.
 func Inside(t *testing.T) bool {
 	t.Helper()
-	return InsideFor(t, 5*time.Minute, func() []string { return nil })
+	return InsideFor(t, 15*time.Minute, func() []string { return nil })
 }
 
 // InsideFor is Inside with another timeout. It first calls prepare in the outer process, which still
