@@ -55,7 +55,9 @@ func (p *planner) findStale(ctx context.Context, tried Preview) error {
 				isStale := func(source worklist.Ref) bool {
 					return readsAtStart(recreate.Object{Ref: r, Body: p.wantedOr(r, edit.Map(item))}, source)
 				}
-				staysBad := func(o Outcome) bool { return o.Object.Namespace == namespace && isSource(o.Object) && isStale(o.Object) }
+				staysBad := func(o Outcome) bool {
+					return o.Object.Namespace == namespace && isSource(o.Object) && isStale(o.Object)
+				}
 				if err == nil && slices.ContainsFunc(reverted[namespace], isStale) {
 					err = p.addStale(ctx, r, p.Restart && !slices.ContainsFunc(tried.Skipped, staysBad))
 				}
