@@ -17,11 +17,12 @@ import (
 func (sess *Session) Background() func(configPath string) *Session {
 	sess.initSSH()
 	sess.ssh.keys.Ask = nil
-	shared := sshState{keys: sess.ssh.keys, binary: sess.ssh.binary, firstUpload: sess.ssh.firstUpload, background: true}
+	keys, binary, firstUpload := sess.ssh.keys, sess.ssh.binary, sess.ssh.firstUpload
 	return func(configPath string) *Session {
 		ui := &console.UI{Out: io.Discard, Err: io.Discard, Lang: sess.UI.Lang, Format: "text",
 			Log: logging.New(io.Discard, sess.UI.Language(), logging.Options{})}
-		return &Session{UI: ui, Version: sess.Version, ConfigPath: configPath, Cases: sess.Cases, Timeout: sess.Timeout, Hashes: sess.Hashes, ssh: shared}
+		return &Session{UI: ui, Version: sess.Version, ConfigPath: configPath, Cases: sess.Cases, Timeout: sess.Timeout, Hashes: sess.Hashes,
+			ssh: sshState{keys: keys, binary: binary, firstUpload: firstUpload, background: true}}
 	}
 }
 

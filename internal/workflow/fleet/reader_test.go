@@ -258,6 +258,3 @@ func TestIntegrationErrorsAreNotPublished(t *testing.T) {
 		t.Errorf("got %s, %v, want no error text", b, err)
 	}
 }
-
-// okState is the result of a check that has passed.
-var okState = status.Passed(verdict.Read("test", nil), i18n.Text{}).State
