@@ -51,6 +51,7 @@ func (s apiFixture) undoKeepsClaims() {
 
 func (s apiFixture) rollbackKeepsClaims() {
 	const set = "/apis/apps/v1/namespaces/shop/statefulsets/queue"
+	s.kubectl("create secret generic queue -n shop")
 	s.statefulSet("queue", "replicas: 1, persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}")
 	s.kubectl("delete sts/queue -n shop --cascade=orphan")
 	dir := s.wantOutput(exit.OK, "undo --yes --wait 0 "+s.newestChange("sts/queue"))
