@@ -181,7 +181,11 @@ func SameOutage(before, now diagnose.Diagnosis) bool {
 	isOver := func(o diagnose.Outage) bool {
 		return !slices.ContainsFunc(now.Outages, func(n diagnose.Outage) bool { return n.Host == o.Host })
 	}
-	return !slices.ContainsFunc(before.Outages, isOver) && !now.AwaitsUpgrade() && slices.EqualFunc(before.Members, now.Members, func(a, b diagnose.MemberState) bool {
+	planned := before.Outages
+	if repairs := before.Repairs(); len(repairs) > 0 {
+		planned = repairs // the plan changes nothing for the others, which may pass by themselves
+	}
+	return !slices.ContainsFunc(planned, isOver) && !now.AwaitsUpgrade() && slices.EqualFunc(before.Members, now.Members, func(a, b diagnose.MemberState) bool {
 		return (a.State == cluster.StateServing) == (b.State == cluster.StateServing)
 	})
 }

@@ -164,6 +164,11 @@ func TestRepairFitsWhileItsNodesNeedIt(t *testing.T) {
 	if !plan.SameOutage(outagesOn("b"), outagesOn("a", "b")) {
 		t.Error("an outage on another node makes the repair stale")
 	}
+	repairsB := outagesOn("a", "b")
+	repairsB.Outages[1].Repair = slices.Grow(repairsB.Outages[1].Repair, 1)[:1]
+	if !plan.SameOutage(repairsB, outagesOn("b")) {
+		t.Error("the end of an outage that the plan does not repair makes it stale")
+	}
 	if plan.SameOutage(outagesOn("a", "b"), outagesOn("b")) {
 		t.Error("a repair would change a node that works again")
 	}
