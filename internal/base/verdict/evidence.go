@@ -45,7 +45,7 @@ func Inherit[S Scale](r Result[S], names []string) (e Evidence) {
 
 // Lookup returns the evidence of facts in an observation, which is a pointer to a struct. A path has the JSON
 // names that lead to a cluster.Known, such as "node.objects.leases". The fact is observed only if every
-// Known on that path is. A path that ends in "?" is left out if nobody has asked for that fact.
+// Known on that path is. A path that ends in "?" is left out if the observer did not ask for that fact.
 func Lookup(subject string, observation any, paths ...string) (e Evidence) {
 	for _, path := range paths {
 		path, optional := strings.CutSuffix(path, "?")

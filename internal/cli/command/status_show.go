@@ -69,7 +69,7 @@ func showUpgrade(ui *console.UI, u *diagnose.Upgrade) {
 	}
 }
 
-// statusMark gives a check that does not apply a tick too.
+// statusMark returns a tick also for a check that does not apply.
 func statusMark(s status.State) report.Mark {
 	if s.Good() {
 		return report.MarkGood

@@ -102,6 +102,11 @@ func isKubesprayBackup(ctx context.Context, dir string) bool {
 	if _, err := os.Stat(filepath.Join(dir, "snapshot.db")); err != nil {
 		return false
 	}
+	// A real data dir can have a blank db too, which etcd creates in place of a lost one. Its name has no date.
+	absolute, _ := filepath.Abs(dir) // the name is empty after an error
+	if resolved, _ := filepath.EvalSymlinks(absolute); !dateInName.MatchString(filepath.Base(resolved)) {
+		return false
+	}
 	db, err := datadir.ReadMetadata(ctx, filepath.Join(dir, "member", "snap", "db"))
 	if errors.Is(err, os.ErrNotExist) { // a WAL alone may have every write
 		logs, _ := os.ReadDir(filepath.Join(dir, "member", "wal"))

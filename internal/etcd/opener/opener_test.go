@@ -136,6 +136,7 @@ func TestOpen(t *testing.T) {
 		"kubespray":               {[]string{"in/etcd-2027-01-04_02:00:00/member/snap/0.snap", "", "in/etcd-2027-01-04_02:00:00/snapshot.db", older}, []string{"snapshot.db" + ok}},
 		"a dated data dir":        {[]string{"in/2027-01-04/member/snap/db", dbAt(t, 200), "in/2027-01-04/snapshot.db", older}, []string{"opened in/2027-01-04\n"}},
 		"an emptied db":           {[]string{"in/member/snap/db", "", "in/snapshot.db", older}, []string{"opened in\n"}},
+		"a data dir without a db": {[]string{"in/member/snap/0.snap", "", "in/snapshot.db", older}, []string{"opened in\n"}},
 		"too deep":                {[]string{"in/a", older, "in/1/2/3/4/5/6/7/8/9/b", newer}, []string{"cannot read in/1/2/3/4/5/6/7/8/9: it is more than 8 levels deep", ok}},
 		"main before leases":      {[]string{"in/leases/1/etcd.backup.gz", gzipped(t, newer), "in/main/1/etcd.backup.gz", gzipped(t, older)}, []string{"opened in/main/1/etcd.backup.gz" + ok}},
 		"all damaged":             {[]string{"in/a", flipped(older), "in/b", flipped(newer)}, []string{"error: in/b is damaged", "--skip-hash-check"}},

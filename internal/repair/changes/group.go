@@ -54,7 +54,7 @@ func markReleases(all []Change) []Change {
 	return slices.DeleteFunc(all, func(c Change) bool { return c.hint != nil })
 }
 
-// joinCommands gives the changes of each command the same ID.
+// joinCommands sets the same ID on the changes of each command.
 func joinCommands(all []*Change, id func(*Change) *string) {
 	var first *Change
 	members := map[worklist.Need]bool{}

@@ -50,7 +50,7 @@ func hintOf(c Change) *hint {
 }
 
 // withoutAutoscaling removes the changes that an autoscaler has reported as its own. The API server records no
-// writer for a scaling if nobody has owned the replicas, as after a server-side apply without them.
+// writer for a scaling if no field manager owned the replicas, as after a server-side apply without them.
 func withoutAutoscaling(all []Change) []Change {
 	last, scaled := map[worklist.Need]int{}, map[string]bool{}
 	for i, c := range all {
