@@ -27,8 +27,8 @@ import (
 // plan must also still fit the diagnosis. It returns the new observation.
 func Recheck(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, begun bool) (workflow.Observation, error) {
 	now, err := recheck(ctx, w, fleet, caseDir, p, begun)
-	if p.Task.EditsSetup() && errors.Is(err, workflow.ErrStale) {
-		return recheck(ctx, w, fleet, caseDir, p, begun) // in a cluster that needs a repair, a member often misses one probe
+	if errors.Is(err, workflow.ErrStale) {
+		return recheck(ctx, w, fleet, caseDir, p, begun) // on a busy host, a member can miss one probe
 	}
 	return now, err
 }
