@@ -19,6 +19,7 @@ func TestIntegrationBackupOfDivergedMembers(t *testing.T) {
 	told := k.webhook()
 	k.always = func(c *cluster.Config) {
 		c.Vault.Objectives.Survives = cluster.DamagedData
+		c.Witnesses = nil // nothing writes the demo's witness file, without which the health is unknown
 		c.Backup.Schedule, c.Backup.WebhookFile = "0 0 1 1 *", k.path("hook")
 	}
 	k.configure(func(*cluster.Config) {})
