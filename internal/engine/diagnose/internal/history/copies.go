@@ -53,7 +53,7 @@ func isOutlived(v view.Cluster, c DirCopy, all []DirCopy) bool {
 		revisions = append(revisions, m.Facts.Live.Value.Revision)
 	}
 	for _, s := range v.SnapshotFiles {
-		if len(s.Damage) == 0 && s.Trailer != cluster.TrailerWrong {
+		if len(s.Damage) == 0 && s.Trailer != cluster.TrailerWrong && v.OfThisCluster(s.DB.Value.Members) {
 			revisions = append(revisions, s.DB.Value.Revision)
 		}
 	}
