@@ -76,13 +76,13 @@ func TestIntegrationRecoverFromTheVault(t *testing.T) {
 	secrets := filepath.Dir(brought)
 	// Another operator does not have the case, but the host's mirror does.
 	check(t, os.Rename(k.path("cases"), k.path("mine")))
-	k.must(exit.Stopped, "cleanup", filepath.Base(secrets), "--yes").wantStderr(t, "using the mirror on", "--accept-loss unknown")
+	k.must(exit.Stopped, "cleanup", filepath.Base(secrets)).wantStderr(t, "using the mirror on", "add --yes")
 	if !exists(brought) {
 		t.Error("cleanup removed a backup without approval")
 	}
 	check(t, os.RemoveAll(k.path("cases")))
 	check(t, os.Rename(k.path("mine"), k.path("cases")))
-	k.must(exit.OK, "cleanup", filepath.Base(secrets), "--accept-loss", "unknown")
+	k.must(exit.OK, "cleanup", filepath.Base(secrets), "--yes") // no old data was left to lose
 	if exists(secrets) {
 		t.Errorf("%s is still there after the clean-up", secrets)
 	}

@@ -119,8 +119,10 @@ func (c webConsole) approve(name string) {
 	c.WaitFor("#approve")
 	c.Capture(name + "-plan")
 	word := "yes"
-	if strings.Contains(c.Text("#approve"), "unknown") {
-		word = "unknown"
+	for _, loss := range []string{"unknown", "undetected"} {
+		if strings.Contains(c.Text("#approve"), "type "+loss) {
+			word = loss
+		}
 	}
 	c.Type("#approve [name=confirm]", word)
 	c.Click("#approve button")

@@ -76,6 +76,9 @@ func (j *judge) endIncident() { j.approvals, j.lost = nil, writes{} }
 
 // approve records an approval. wanted is the data that the operator asked for, or nil for the best.
 func (j *judge) approve(limit, screen string, wanted writes) {
+	if limit == "undetected" { // it accepts only the loss of writes that have left no copy
+		limit = "0"
+	}
 	a := approval{covers: j.owed.minus(wanted), limit: limit, screen: screen, onPurpose: wanted != nil}
 	if limit != "unknown" {
 		a.counted = j.left()

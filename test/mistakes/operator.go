@@ -110,7 +110,7 @@ func (w *world) caseCommand(e Event, cases []string) command {
 }
 
 var (
-	printedFlag = regexp.MustCompile(`--accept-loss (\d+|unknown)|--yes`)
+	printedFlag = regexp.MustCompile(`--accept-loss (\d+|unknown|undetected)|--yes`)
 	nextCommand = regexp.MustCompile(`(?m)^ *Next: (salvor .*)`)
 	// changesData matches a command that acts, and has no placeholder such as CASE.
 	changesData = regexp.MustCompile(`^salvor (recover|restore|case (plan|apply|resume|rollback))( \S*[^A-Z\s]\S*)*$`)

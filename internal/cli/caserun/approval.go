@@ -17,6 +17,12 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
+// The words that accept a loss without a count.
+const (
+	anyLoss        = "unknown"
+	undetectedLoss = "undetected"
+)
+
 // Approval holds the flags that approve a plan without a prompt.
 type Approval struct {
 	Yes        bool
@@ -38,15 +44,15 @@ func (a *Approval) AddRestoreCA(c *cobra.Command) {
 // AddFlags adds --yes and --accept-loss.
 func (a *Approval) AddFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&a.Yes, "yes", false, "do not prompt; approves only a plan that loses no data")
-	c.Flags().StringVar(&a.AcceptLoss, "accept-loss", "", "do not prompt; accept this `LOSS`: a number of revisions that the loss is known not to exceed, or \"unknown\" for any amount")
+	c.Flags().StringVar(&a.AcceptLoss, "accept-loss", "", "do not prompt; accept this `LOSS`: \"undetected\" if none is found but none is ruled out, a number of revisions that it is known not to exceed, or \"unknown\" for any amount")
 }
 
 // Begin rejects invalid flags before any host is contacted. If the flags approve in advance, the
 // command runs unattended, so from here on a closed terminal does not stop it.
 func (a Approval) Begin(ui *console.UI) error {
-	if a.AcceptLoss != "" && a.AcceptLoss != "unknown" {
+	if a.AcceptLoss != "" && a.AcceptLoss != anyLoss && a.AcceptLoss != undetectedLoss {
 		if n, err := strconv.ParseInt(a.AcceptLoss, 10, 64); err != nil || n < 0 {
-			return exit.Usagef("invalid --accept-loss %q: pass a number of revisions, or the word unknown", a.AcceptLoss)
+			return exit.Usagef("invalid --accept-loss %q: pass a number of revisions, undetected or unknown", a.AcceptLoss)
 		}
 	}
 	if a.Preapproved() {
@@ -62,8 +68,11 @@ func (a Approval) Preapproved() bool { return a.Yes || a.AcceptLoss != "" }
 // lossConfirmation returns what the operator must type, or pass to --accept-loss, to accept a
 // loss. A count that is only a lower bound is no limit.
 func lossConfirmation(l selection.Loss) string {
-	if !l.HasLimit() {
-		return "unknown"
+	switch {
+	case l.Undetected():
+		return undetectedLoss
+	case !l.HasLimit():
+		return anyLoss
 	}
 	return strconv.FormatInt(l.ToAccept(), 10)
 }
@@ -73,10 +82,10 @@ func (a Approval) acceptsLoss(l selection.Loss) bool {
 	switch {
 	case l.None():
 		return a.Yes || a.AcceptLoss != ""
-	case a.AcceptLoss == "unknown":
+	case a.AcceptLoss == anyLoss:
 		return true
-	case a.AcceptLoss == "" || lossConfirmation(l) == "unknown":
-		return false
+	case !l.HasLimit():
+		return a.AcceptLoss == lossConfirmation(l)
 	}
 	n, err := strconv.ParseInt(a.AcceptLoss, 10, 64)
 	return err == nil && l.ToAccept() <= n
@@ -176,9 +185,9 @@ func lossPrompt(l selection.Loss) (want string, text i18n.Text) {
 	switch {
 	case l.None():
 		return "yes", i18n.New("ask.type", "Run this plan? Type yes: ")
-	case l.NoneKnown():
-		return want, i18n.New("ask.type-unproven", "No data loss was detected, but it cannot be ruled out. To accept, type unknown: ")
-	case want == "unknown":
+	case l.Undetected():
+		return want, i18n.New("ask.type-unproven", "No data loss was detected, but it cannot be ruled out. To accept, type undetected: ")
+	case want == anyLoss:
 		return want, i18n.New("ask.type-unknown", "This plan loses an unknown amount of data. To accept, type unknown: ")
 	}
 	return want, i18n.New("ask.type-loss", "This plan LOSES data (%[1]s {revision|revisions} counted). To accept, type %[1]s: ", want)
@@ -189,8 +198,8 @@ func approvalHint(l selection.Loss) i18n.Text {
 	switch {
 	case l.None():
 		return i18n.Textf("to run the plan without a prompt, add --yes")
-	case l.NoneKnown():
-		return i18n.Textf("no data loss is expected, but that is not proven: to accept the risk, add --accept-loss unknown")
+	case l.Undetected():
+		return i18n.Textf("no data loss is expected, but that is not proven: to accept the risk, add --accept-loss undetected")
 	}
 	if l.Revisions.OK && !l.HasLimit() {
 		return i18n.Textf("more may be lost than the plan counts: to accept that, add --accept-loss unknown")

@@ -24,7 +24,7 @@ func wasFetched(path, caseName string) bool {
 // that the cluster has passed verification.
 func Cleanup(p Plan, c Choices) (Plan, error) {
 	b := &builder{inputs: inputs{facts: cluster.Facts{Config: p.Config}, choices: Choices{Case: p.Case}},
-		plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Task: p.Task, Config: p.Config, Basis: p.ID, Loss: cleanupLoss(p)}}
+		plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Task: p.Task, Config: p.Config, Basis: p.ID, Loss: cleanupLoss(withoutAbsentData(p, c))}}
 	if c.Overtaken && p.HasStep(action.KindSetAside) {
 		b.plan.Loss = selection.Loss{Revisions: cluster.Unknown[int64]("the cluster no longer runs on this case's data, so the old files may have writes that it lacks")}
 	}
@@ -35,6 +35,14 @@ func Cleanup(p Plan, c Choices) (Plan, error) {
 		b.add(base.Host, "base", action.Discard{Path: filepath.Dir(base.Path), Case: p.Case})
 	}
 	return b.plan.sealed()
+}
+
+// withoutAbsentData returns p without its loss, if it has kept no data that could have the lost writes.
+func withoutAbsentData(p Plan, c Choices) Plan {
+	if c.FoundNoData && !p.Loss.SeparateSQLite && !p.HasStep(action.KindSaveOpenFiles) && !p.HasStep(action.KindSaveSnapshot) {
+		p.Loss = lossless()
+	}
+	return p
 }
 
 // cleanupLoss returns what is lost for good when the data that p has moved aside is deleted. That

@@ -33,3 +33,15 @@ func TestCleanupCarriesTheLoss(t *testing.T) {
 		}
 	}
 }
+
+func TestCleanupWithoutOldDataLosesNothing(t *testing.T) {
+	for _, c := range []struct {
+		choices      Choices
+		sqlite, want bool
+	}{{Choices{}, false, false}, {Choices{FoundNoData: true}, false, true}, {Choices{FoundNoData: true}, true, false}} {
+		p := Plan{Loss: selection.Loss{SeparateSQLite: c.sqlite}}
+		if got := cleanupLoss(withoutAbsentData(p, c.choices)); got.None() != c.want {
+			t.Errorf("%+v: got %+v, want lossless = %t", c, got, c.want)
+		}
+	}
+}

@@ -150,6 +150,8 @@ type Choices struct {
 	Rollback Attempt
 	// Overtaken is true for the cleanup of a case if the cluster has gone on without its data.
 	Overtaken bool
+	// FoundNoData is true for the cleanup of a case if every data dir that it replaced was absent or empty.
+	FoundNoData bool
 	// Current is the state in which a rollback finds the cluster.
 	Current Current
 	// Warnings are added to the plan's own.

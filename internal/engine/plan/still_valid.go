@@ -55,6 +55,9 @@ func losesNoMore(approved, current Plan) bool {
 	if !shown.Revisions.OK {
 		return true // any loss was accepted
 	}
+	if shown.Undetected() && !loss.Undetected() && !loss.None() {
+		return false
+	}
 	isAsCertain := (loss.Proven || !shown.Proven) && (loss.HasLimit() || !shown.HasLimit())
 	return loss.Revisions.OK && loss.ToAccept() <= shown.ToAccept() && loss.SeparateWrites <= shown.SeparateWrites && isAsCertain
 }

@@ -99,7 +99,7 @@ func (o Options) renderAll(ts []i18n.Text) []string {
 func ApprovalQuestions(p plan.Plan) []i18n.Text {
 	var out []i18n.Text
 	switch {
-	case !p.Loss.NoneKnown() && !p.Loss.HasLimit():
+	case !p.Loss.Undetected() && !p.Loss.HasLimit():
 		out = append(out, i18n.New("ask.loss-unknown",
 			"To accept an unknown amount of data loss, type unknown or pass --accept-loss unknown. --yes does not answer this."))
 	case !p.Loss.NoneKnown():
@@ -108,7 +108,7 @@ func ApprovalQuestions(p plan.Plan) []i18n.Text {
 			p.Loss.ToAccept()))
 	case !p.Loss.Proven:
 		out = append(out, i18n.New("ask.unproven",
-			"No data loss was detected, but it cannot be ruled out. To accept, type unknown or pass --accept-loss unknown. --yes does not answer this."))
+			"No data loss was detected, but it cannot be ruled out. To accept, type undetected or pass --accept-loss undetected. --yes does not answer this."))
 	case p.MayLoseIndirectly():
 		out = append(out, i18n.New("ask.plain", "To start the plan, type yes or pass --yes."))
 	default:

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/observe"
@@ -47,8 +48,16 @@ func PlanCleanup(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, ca
 	if err != nil {
 		return cleanup, err
 	}
-	cleanup.Plan, err = plan.Cleanup(p, plan.Choices{Case: followUpName(caseDir, "cleanup"), Overtaken: overtaken})
+	cleanup.Plan, err = plan.Cleanup(p, plan.Choices{Case: followUpName(caseDir, "cleanup"), Overtaken: overtaken, FoundNoData: foundNoData(c)})
 	return cleanup, err
+}
+
+// foundNoData reports whether a case has replaced data dirs, and its journal shows that each was absent or empty.
+func foundNoData(c casefile.Case) bool {
+	return c.Plan.HasStep(action.KindSetAside) && !slices.ContainsFunc(c.Plan.Steps, func(s plan.Step) bool {
+		var moved action.Moved
+		return s.Action.Kind() == action.KindSetAside && (casefile.Result(c.Journal, s.ID, &moved) != nil || !moved.Empty && !moved.NothingThere())
+	})
 }
 
 // isOvertaken reports whether the cluster has gone on without a case, or on other data than the case has left it.

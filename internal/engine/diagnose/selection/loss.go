@@ -58,6 +58,11 @@ func (l Loss) None() bool { return l.NoneKnown() && l.Proven }
 // NoneKnown reports whether the counted loss is zero, even if that is not proven.
 func (l Loss) NoneKnown() bool { return l.Revisions.OK && l.Revisions.Value == 0 }
 
+// Undetected reports whether nothing shows a loss, although that is not proven.
+func (l Loss) Undetected() bool {
+	return l.NoneKnown() && l.ToAccept() == 0 && !l.Proven && len(l.UnknownPods)+len(l.OtherHistories) == 0
+}
+
 // ToAccept returns the number of revisions that an approval must cover: the most that the remaining
 // copies show.
 func (l Loss) ToAccept() int64 { return max(l.Revisions.Value, l.PossibleRevisions) }
