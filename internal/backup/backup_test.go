@@ -128,9 +128,16 @@ func TestParseTarget(t *testing.T) {
 
 func TestObjectivesAndPolicy(t *testing.T) {
 	zero, two := 0, 2
-	o := Objectives(cluster.Vault{Objectives: cluster.VaultObjectives{Copies: &two, Offline: &zero, ProofAge: cluster.Span(time.Hour)}}, 15*time.Minute)
+	cfg := cluster.Config{Vault: &cluster.Vault{Objectives: cluster.VaultObjectives{Copies: &two, Offline: &zero, ProofAge: cluster.Span(time.Hour)}}}
+	for schedule, rpo := range map[string]time.Duration{"": 1, "*/5 * * * *": 1, "@daily": 24, "0 2 * * 1-5": 72, "0 0 1 1 *": 168} {
+		if cfg.Backup = (&cluster.Backup{Schedule: schedule}); Objectives(cfg).RPO != rpo*time.Hour {
+			t.Errorf("%q: got the RPO %s, want %d hours", schedule, Objectives(cfg).RPO, rpo)
+		}
+	}
+	cfg.Objectives.RPO = cluster.Duration(10 * time.Minute)
+	o := Objectives(cfg)
 	want := retention.ThreeTwoOne()
-	want.Copies, want.Offline, want.ProofAge, want.RPO = 2, 0, time.Hour, 15*time.Minute
+	want.Copies, want.Offline, want.ProofAge, want.RPO, want.Grace = 2, 0, time.Hour, 10*time.Minute, 10*time.Minute
 	if d := cmp.Diff(want, o); d != "" {
 		t.Error(d)
 	}

@@ -5,7 +5,6 @@
 package backup
 
 import (
-	"cmp"
 	"crypto/ed25519"
 	"errors"
 	"io/fs"
@@ -57,8 +56,6 @@ type Options struct {
 	// AnySigner lists all backups if no key is trusted, even unencrypted ones and those of several signers.
 	// It is for commands that only describe the vault.
 	AnySigner bool
-	// RPO is the maximum age of the newest backup. Zero selects the default.
-	RPO time.Duration
 	// Bandwidth limits uploads, in bytes per second. Zero means no limit.
 	Bandwidth int64
 	// CacheFor is how long pruning relies on an earlier read of a copy, instead of reading it again.
@@ -88,7 +85,7 @@ func openWithHosts(whole cluster.Config, o Options) (*Vault, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &Vault{Config: *c, Policy: Policy(*c), Objectives: Objectives(*c, o.RPO), Home: o.Home, Programs: Expand(whole.Drill.Programs), listWithin: o.ListWithin}
+	v := &Vault{Config: *c, Policy: Policy(*c), Objectives: Objectives(whole), Home: o.Home, Programs: Expand(whole.Drill.Programs), listWithin: o.ListWithin}
 	v.shortages = map[string]Shortage{}
 	cfg := vault.Config{Plain: c.Plain, Prepared: true, ReverifyAfter: o.CacheFor, VerifyCopies: o.VerifyCopies, IdleTimeout: o.ListWithin / 5, Progress: o.Progress, Now: o.Now}
 	if o.Bandwidth > 0 {
@@ -170,7 +167,7 @@ func ReadSecret(p string) ([]byte, error) {
 
 func readSigningKey(file string) (ed25519.PrivateKey, error) {
 	if file == "" {
-		return nil, i18n.Errorf("no signing key: set vault.signingKey to a file path, and run `salvor vault init` to generate the key")
+		return nil, i18n.Errorf("no signing key: run `salvor protect`, which also adopts the keys of installed agents; or set vault.signingKey to a file path, and run `salvor vault init` to generate the key")
 	}
 	b, err := ReadSecret(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -246,22 +243,4 @@ func Policy(c cluster.Vault) retention.Policy {
 		p.Tiers = append(p.Tiers, retention.Tier{Name: t.Name, For: time.Duration(t.For), Every: time.Duration(t.Every)})
 	}
 	return p
-}
-
-// Objectives returns the configured objectives, with the 3-2-1 rule as the default.
-func Objectives(c cluster.Vault, rpo time.Duration) retention.Objectives {
-	o := retention.ThreeTwoOne()
-	for _, f := range []struct {
-		from *int
-		to   *int
-	}{{c.Objectives.Copies, &o.Copies}, {c.Objectives.Media, &o.Media}, {c.Objectives.Offsite, &o.Offsite},
-		{c.Objectives.Offline, &o.Offline}, {c.Objectives.Immutable, &o.Immutable}} {
-		if f.from != nil {
-			*f.to = *f.from
-		}
-	}
-	o.RPO = cmp.Or(max(rpo, 0), o.RPO)
-	o.ProofAge = cmp.Or(max(time.Duration(c.Objectives.ProofAge), 0), o.ProofAge)
-	o.OfflineAge = cmp.Or(max(time.Duration(c.Objectives.OfflineAge), 0), o.OfflineAge)
-	return o
 }

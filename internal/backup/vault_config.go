@@ -1,8 +1,6 @@
 package backup
 
 import (
-	"time"
-
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -11,7 +9,7 @@ import (
 // OpenVault opens the vault of a configuration. Targets on other hosts work in a context from
 // remote.WithTransports, and are left out if all of their hosts are gone.
 func OpenVault(cfg cluster.Config, o Options) (*Vault, error) {
-	o.RPO, o.Home = time.Duration(cfg.Objectives.RPO), HomeOf(cfg)
+	o.Home = HomeOf(cfg)
 	if cfg.Backup != nil {
 		o.Bandwidth = int64(cfg.Backup.Bandwidth)
 	}

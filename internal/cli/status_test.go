@@ -51,7 +51,7 @@ func TestIntegrationStatus(t *testing.T) {
 	cfg.Backup, cfg.Vault = nil, &cluster.Vault{Targets: cfg.Vault.Targets[:1], Identity: s.path("copy.txt"), Trusted: backup.TrustedKeys(*cfg.Vault)}
 	_, err = config.Save(generated.path("salvor.yaml"), cfg, config.SaveOptions{})
 	check(t, err)
-	generated.must(exit.Findings, "status", "--budget", "2m").wantStdout(t, "not known to be safe", "at least 1 copy", "current", "Next: salvor vault get --salvor-yaml")
+	generated.must(exit.Findings, "status", "--budget", "2m").wantStdout(t, "not known to be safe", "at least 1 copy", "current", "Next: salvor protect")
 	generated.must(exit.OK, "vault", "get", "--salvor-yaml", generated.path("original.yaml"))
 
 	// The other commands on the sheet need no salvor.yaml either. The recovery's case has kept what it discovered.

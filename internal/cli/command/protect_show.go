@@ -130,7 +130,9 @@ func showProtectResult(ctx context.Context, ui *console.UI, s *protect.Setup, pl
 	}
 	if newest.KeyOnNode {
 		ui.Printf("  Test that copy on another machine, with the command on the recovery sheet.\n")
-	} else if !newest.KeyTested && !s.Config.Vault.Plain {
+	} else if newest.KeyTested {
+		ui.Printf("  Before you delete the file here, test that copy with the command on the recovery sheet.\n")
+	} else if !s.Config.Vault.Plain {
 		ui.Printf("  Test your private key: salvor vault key check --identity KEY\n")
 	}
 	return ui.Printf("  Print the recovery sheet, %s.\nNext: salvor status\n", shortPath(s.SheetPath()))

@@ -70,7 +70,7 @@ func (s Input) checkClocks(i *Item) {
 }
 
 func otherSettingsUnknown() i18n.Text {
-	return i18n.New("audit.only-reads", "This salvor.yaml only reads the vault, so the agents' settings and other targets are unknown. Get theirs with `salvor vault get --salvor-yaml FILE`.")
+	return i18n.New("audit.only-reads", "This salvor.yaml only reads the vault, so the agents' settings and other targets are unknown. `salvor protect` completes it with theirs.")
 }
 
 func (s Input) checkBackups(i *Item) {
@@ -121,7 +121,6 @@ func (s Input) checkAlerting(i *Item) {
 		{"backup.schedule", b.Schedule != "", i18n.Textf("No backup is taken unless somebody starts one. Run `salvor protect`.")},
 		{"watch.every", cfg.Watch.Every > 0, i18n.Textf("No agent checks the cluster's health. Run `salvor protect`.")},
 		{"backup.webhookFile / backup.listen", b.WebhookFile+b.Listen != "", i18n.Textf("Nobody is alerted if a backup fails. Set one of them, then run `salvor protect`.")},
-		{"runbook.contacts", len(cfg.Runbook.Contacts) > 0, i18n.Textf("Add them, so that the runbook says whom to call.")},
 	} {
 		if !f.set {
 			i.note(Warn, i18n.New("audit.unset-why", "salvor.yaml does not set %s. %s", f.name, f.why))

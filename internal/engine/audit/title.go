@@ -31,7 +31,7 @@ func titles(check string) (subject, confirmed i18n.Text) {
 	case "power":
 		return i18n.Textf("Power-on after a UPS shutdown"), i18n.Textf("Hosts can be powered on after a UPS shutdown")
 	case "alarm":
-		return i18n.Textf("Backup schedule, alerts and contacts"), i18n.Textf("Backup schedule, alerts and contacts are configured")
+		return i18n.Textf("Backup schedule and alerts"), i18n.Textf("Backup schedule and alerts are configured")
 	case "certificates":
 		return i18n.Textf("Certificates"), i18n.Textf("Certificates are valid for a month, CAs for a year")
 	case "failure-domains":

@@ -22,6 +22,8 @@ type Objectives struct {
 	RPO        time.Duration `json:"rpo"`         // the maximum age of the newest backup
 	ProofAge   time.Duration `json:"proof_age"`   // the maximum age of the newest proven backup
 	OfflineAge time.Duration `json:"offline_age"` // the maximum age of the newest backup with an offline copy
+	// Grace is by how much the newest backup may exceed the RPO, while the next one is being taken.
+	Grace time.Duration `json:"-"`
 	// ProofLevel is the lowest level of `salvor snapshot check` that counts as a proof.
 	ProofLevel int `json:"proof_level"`
 }
@@ -126,7 +128,9 @@ func evaluateCluster(entries []catalog.Entry, targets []TargetInfo, o Objectives
 	if newest.Manifest.Unconfirmed() {
 		s.Lacks = append(s.Lacks, note(LackComparison, "backup", newest.Manifest.ID))
 	}
-	s.checkAge(o.RPO, s.Newest, LackFresh)
+	if s.Newest.Age > o.RPO+o.Grace {
+		s.checkAge(o.RPO, s.Newest, LackFresh)
+	}
 	if newest.Manifest.Created.After(now) {
 		s.Lacks = append(s.Lacks, note(LackClock, "backup", newest.Manifest.ID))
 	}

@@ -148,7 +148,7 @@ func newSetup(cfg cluster.Config, path string, agents []plan.Agent) *Setup {
 			break
 		}
 	}
-	if s.Config.Vault == nil && s.installed.Vault != nil && s.checkSameCluster() == nil {
+	if (cfg.Vault == nil || isFromRecovery(cfg)) && s.installed.Vault != nil && s.checkSameCluster() == nil {
 		s.adoptInstalled()
 	}
 	return s

@@ -365,3 +365,20 @@ func TestRemovalKeepsTheKeyIfNoOtherIsKnownToWork(t *testing.T) {
 		t.Errorf("the plan erases %v, want only the peer key", s.agents[0].Erase)
 	}
 }
+
+func TestTheConfigurationThatARecoverySavesIsCompleted(t *testing.T) {
+	s := fresh(t)
+	apply(t, s, Request{Webhook: hook})
+	saved := discovered()
+	saved.Vault = &cluster.Vault{Identity: s.Config.Vault.Identity,
+		Targets: []cluster.VaultTarget{{Name: "target-1", S3: &cluster.VaultS3{Endpoint: "http://127.0.0.1:1", Bucket: "bucket"}}}}
+	s.Path = filepath.Join(t.TempDir(), "salvor.yaml")
+	must(t, config.Update(s.Path, saved))
+	next := again(t, s)
+	if changed := apply(t, next, Request{}); len(changed) > 0 {
+		t.Errorf("the agents get %q, want no change", changed)
+	}
+	if v := next.Config.Vault; v.Identity != saved.Vault.Identity || v.SigningKey == "" || len(v.Targets) != 1 {
+		t.Errorf("got %+v, want the recovery key, a signing key and one target", v)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net"
 	"net/url"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -46,7 +47,30 @@ func (s *Setup) adoptInstalled() {
 			cfg.Hosts[i].Gone = true // it is no longer part of the control plane
 		}
 	}
+	if own.Vault != nil {
+		s.keepAccess(cfg.Vault, *own.Vault)
+	}
 	s.Config = WithNewHosts(cfg, own)
+}
+
+// keepAccess adds to the agents' vault the keys with which the operator reads it. A place that a recovery has
+// read from need not be one for new backups.
+func (s *Setup) keepAccess(v *cluster.Vault, own cluster.Vault) {
+	v.Identity, v.Trusted = cmp.Or(own.Identity, v.Identity), appendNew(v.Trusted, own.Trusted...)
+	for _, t := range own.Targets {
+		if !slices.ContainsFunc(v.Targets, func(known cluster.VaultTarget) bool { return Location(known) == Location(t) }) {
+			s.warnings = append(s.warnings, i18n.Textf("%s is none of the agents' targets. To store backups there too, pass it with --target.", Location(t)))
+		}
+	}
+}
+
+// isFromRecovery reports whether a configuration has only what was discovered, and a way to read the backups.
+func isFromRecovery(cfg cluster.Config) bool {
+	if !cfg.Vault.OnlyReads() {
+		return false
+	}
+	return reflect.DeepEqual(cfg, cluster.Config{Cluster: cfg.Cluster, Identity: cfg.Identity, Hosts: cfg.Hosts, Members: cfg.Members, Client: cfg.Client,
+		Kubernetes: cfg.Kubernetes, Snapshots: cfg.Snapshots, Vault: &cluster.Vault{Targets: cfg.Vault.Targets, Identity: cfg.Vault.Identity, Trusted: cfg.Vault.Trusted}})
 }
 
 // WithNewHosts returns cfg with those hosts of discovered that it lacks, and their members and nodes.

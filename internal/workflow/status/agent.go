@@ -6,6 +6,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -60,7 +61,7 @@ func checkLocalAgent(cfg cluster.Config, agentConfig string, lastBackup func() t
 	case code == http.StatusInternalServerError:
 		return problem(i18n.ErrorText(err), nextProtect)
 	// A manual agent may run elsewhere from a copy of its files, if backups continued after the setup.
-	case installed.IsZero(), cfg.Managed.Agent == cluster.AgentManual && lastBackup().Sub(installed) > backupGrace:
+	case installed.IsZero(), cfg.Managed.Agent == cluster.AgentManual && lastBackup().Sub(installed) > backup.Grace:
 		return unknownAgent(i18n.Textf("not found on this machine"))
 	case code != 0: // another process has its address
 		return problem(i18n.ErrorText(err), nextProtect)

@@ -16,10 +16,6 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
-// backupGrace is how long a backup may take. With hourly backups and an RPO of one hour, the newest
-// one is too old whenever the next one is being taken.
-const backupGrace = 15 * time.Minute
-
 // backupInput is what the backup check needs.
 type backupInput struct {
 	cfg     cluster.Config
@@ -129,18 +125,12 @@ func membersDiffer(n catalog.Note) Check {
 
 // checkLacks judges the age, the identity and the last proof of the newest backups.
 func (in backupInput) checkLacks(own retention.Status) (all []Check) {
-	rpo := backup.Objectives(*in.cfg.Vault, time.Duration(in.cfg.Objectives.RPO)).RPO
-	overdue := rpo + min(rpo, backupGrace)
-	if in.cfg.Backup != nil {
-		overdue += time.Duration(in.cfg.Backup.Jitter)
-	}
 	for _, n := range own.Lacks {
 		switch code := retention.Code(n.Code); {
 		case code == retention.LackTarget: // reported as unknown
-		case code == retention.LackFresh && own.Newest.Age <= overdue:
 		case code == retention.LackClock && own.Newest.Created.Sub(in.status.At) < time.Minute: // taken during the listing
 		case code == retention.LackFresh:
-			all = append(all, problem(i18n.Textf("a backup is overdue (RPO %s)", i18n.Ago(rpo)), nextBackup))
+			all = append(all, problem(i18n.Textf("a backup is overdue (RPO %s)", i18n.Ago(backup.Objectives(in.cfg).RPO)), nextBackup))
 		case code == retention.LackProofFresh:
 			all = append(all, problem(i18n.Textf("a test restore is overdue"), "salvor vault prove"))
 		case code == retention.LackAgreement:
@@ -166,7 +156,7 @@ func (in backupInput) checkObjectives(own retention.Status) (all []Check) {
 		case required[code] != nil:
 			all = append(all, problem(backup.NoteText(n), nextVault))
 		case in.cfg.Vault.OnlyReads():
-			all = append(all, remark(in.describeCopies(len(own.Proven.Copies)), nextConfig))
+			all = append(all, remark(in.describeCopies(len(own.Proven.Copies)), nextProtect))
 		default:
 			all = append(all, remark(i18n.Plural(len(own.Proven.Copies), "%d copy, short of the 3-2-1 rule", "%d copies, short of the 3-2-1 rule"), nextVault))
 		}

@@ -41,6 +41,7 @@ func TestStatusOfBackups(t *testing.T) {
 		"next is uploading":   {entries{taken(1, nil, "a"), taken(61, passed, "a", "b")}, nil, okState, "2 copies"},
 		"overdue":             {entries{taken(80, passed, "a", "b")}, nil, Problem, "backup is overdue"},
 		"jitter":              {entries{taken(80, passed, "a", "b")}, func(in *backupInput) { in.cfg.Backup = &cluster.Backup{Jitter: cluster.Span(10 * time.Minute)} }, okState, "1h20m"},
+		"daily":               {entries{taken(600, passed, "a", "b")}, func(in *backupInput) { in.cfg.Backup = &cluster.Backup{Schedule: "@daily"} }, okState, "10h"},
 		"old proof":           {entries{taken(1, nil, "a"), taken(5000, passed, "a", "b")}, nil, Problem, "restore is overdue"},
 		"failed proof":        {entries{taken(1, failed, "a"), fresh[0]}, nil, Problem, "failed"},
 		"members differed":    {entries{differed, fresh[0]}, nil, Problem, "data of m2 differed"},
@@ -68,7 +69,7 @@ func TestStatusOfBackups(t *testing.T) {
 			if c.change != nil {
 				c.change(&in)
 			}
-			in.status.Clusters = retention.Evaluate(c.entries, []retention.TargetInfo{{Name: "a"}, {Name: "b"}}, backup.Objectives(*in.cfg.Vault, 0), now)
+			in.status.Clusters = retention.Evaluate(c.entries, []retention.TargetInfo{{Name: "a"}, {Name: "b"}}, backup.Objectives(in.cfg), now)
 			want(t, checkBackup(in).Check, c.state, c.text)
 		})
 	}

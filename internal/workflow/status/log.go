@@ -59,7 +59,7 @@ func checkConfiguredLog(ctx context.Context, v *backup.Vault, cfg cluster.Config
 	live := liveMember(observed())
 	targets := readLog(ctx, v, cfg.Cluster, live, timeout)
 	if !configured && targets.OK && len(down) == 0 && !slices.ContainsFunc(targets.Value, func(s raftlog.Status) bool { return s.Last > 0 }) {
-		return Log{Check: remark(i18n.Textf("none on the targets in salvor.yaml"), nextConfig)}
+		return Log{Check: remark(i18n.Textf("none on the targets in salvor.yaml"), nextProtect)}
 	}
 	return checkLog(targets, live.OK, down)
 }

@@ -98,7 +98,6 @@ const (
 	nextBackup   = "salvor backup --prove"
 	nextDrill    = "salvor backup drill"
 	nextVault    = "salvor vault status"
-	nextConfig   = "salvor vault get --salvor-yaml FILE"
 )
 
 // NamedCheck refers to one check of a report.

@@ -99,7 +99,7 @@ func checkSurvival(cfg cluster.Config, members []diagnose.MemberState, b Backup,
 	}
 	s.Check = s.summarize(b)
 	if cfg.Vault.OnlyReads() && s.AllNodes != Yes {
-		s.Next = nextConfig
+		s.Next = nextProtect
 	}
 	if s.addKey(key); s.Key != Yes && s.OneNode == Yes && len(cfg.ControlPlanes().Hosts) < 2 {
 		s.OneNode = s.Key // no other node has an agent's key

@@ -54,7 +54,7 @@ func TestGeneratedSettingsMayLackTheTargetThatSurvives(t *testing.T) {
 	cfg := twoNodes()
 	cfg.Vault.Plain = false
 	s := checkSurvival(cfg, nil, Backup{Copies: []string{"disk"}}, backup.KeyOutside, []placement{{target: "disk", machine: "a", withEtcd: Yes}})
-	if got := fmt.Sprint(s.EtcdFileSystems, " ", s.OneNode, " ", s.AllNodes); got != "unknown unknown unknown" || s.State != Unknown || s.Next != nextConfig {
+	if got := fmt.Sprint(s.EtcdFileSystems, " ", s.OneNode, " ", s.AllNodes); got != "unknown unknown unknown" || s.State != Unknown || s.Next != nextProtect {
 		t.Errorf("got %s and %+v, want only unknown answers", got, s.Check)
 	}
 }
