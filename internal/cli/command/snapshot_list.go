@@ -217,6 +217,9 @@ use "salvor backup browse SOURCE -- kubectl get".
 	c.Flags().BoolVar(&o.raw, "raw", false, "print only the bytes of the value")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		key := args[1]
+		if o.Options.OnlyKey = key; !strings.HasPrefix(key, "/") {
+			o.Options.OnlyKey = kube.Root + key
+		}
 		var found KeyLine
 		err := eachKey(sess, c, args[0], args[1], &o, func(wanted string, kv *mvccpb.KeyValue) error {
 			if key = wanted; string(kv.Key) != key && string(kv.Key) != args[1] {

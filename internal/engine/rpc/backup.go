@@ -200,12 +200,13 @@ type recordsParams struct {
 	request
 	Member   string `json:"member"`
 	Revision int64  `json:"revision,omitempty"`
+	OnlyKey  string `json:"onlyKey,omitempty"`
 }
 
 // Records streams the Kubernetes objects in a running member, in the format of collect.WriteRecords.
 // The stream's result is a collect.Records.
-func (h *Host) Records(ctx context.Context, cfg cluster.Config, member string, revision int64) (Source, error) {
-	return h.stream(ctx, recordsSource, recordsParams{h.request(cfg), member, revision})
+func (h *Host) Records(ctx context.Context, cfg cluster.Config, member string, revision int64, onlyKey string) (Source, error) {
+	return h.stream(ctx, recordsSource, recordsParams{h.request(cfg), member, revision, onlyKey})
 }
 
 type storedParams struct {
@@ -267,7 +268,7 @@ func Sources() transport.Sources {
 		digestSource:   sourceOf(serveDigests),
 		uploadedSource: sourceOf(serveUploaded),
 		recordsSource: sourceOf(func(ctx context.Context, p recordsParams, w io.Writer) (collect.Records, error) {
-			return collect.WriteRecords(ctx, p.Config, p.Member, p.Revision, w)
+			return collect.WriteRecords(ctx, p.Config, p.Member, p.Revision, p.OnlyKey, w)
 		}),
 	}
 }

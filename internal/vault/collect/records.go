@@ -2,16 +2,20 @@ package collect
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/encoding/protodelim"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -28,14 +32,19 @@ type Records struct {
 }
 
 // WriteRecords streams Kubernetes' keys in a running member at a revision; 0 selects the newest.
-// The member does not need a quorum.
-func WriteRecords(ctx context.Context, cfg cluster.Config, member string, revision int64, w io.Writer) (Records, error) {
+// The member does not need a quorum. If onlyKey is set, other keys may be left out.
+func WriteRecords(ctx context.Context, cfg cluster.Config, member string, revision int64, onlyKey string, w io.Writer) (Records, error) {
 	c, err := dial(ctx, cfg, member)
 	if err != nil {
 		return Records{}, err
 	}
 	defer c.Close()
 	return writeRecords(w, func(write func(*mvccpb.KeyValue) error) (int64, error) {
+		if onlyKey != "" {
+			if at, done, err := writeOne(ctx, c, onlyKey, revision, write); done || err != nil {
+				return at, err
+			}
+		}
 		found := false
 		at, err := c.EachAt(ctx, kube.Root, revision, func(kv *mvccpb.KeyValue) error { found = true; return write(kv) })
 		if err != nil || found {
@@ -43,6 +52,28 @@ func WriteRecords(ctx context.Context, cfg cluster.Config, member string, revisi
 		}
 		return c.EachAt(ctx, "/", revision, write) // the API server has another --etcd-prefix
 	})
+}
+
+// writeOne writes a key below kube.Root, with a namespace from which the reader learns that prefix. It writes
+// nothing if the API server has another.
+func writeOne(ctx context.Context, c *etcd.Client, key string, revision int64, write func(*mvccpb.KeyValue) error) (at int64, done bool, err error) {
+	const namespace = kube.Root + "namespaces/default"
+	found := map[string]*mvccpb.KeyValue{}
+	for _, wanted := range []string{namespace, key} {
+		revision, err = c.EachAt(ctx, wanted, revision, func(kv *mvccpb.KeyValue) error {
+			if string(kv.Key) == wanted {
+				found[wanted] = kv
+			}
+			return nil
+		})
+		if err != nil || found[namespace] == nil {
+			return 0, false, err
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(found)) {
+		err = cmp.Or(err, write(found[name]))
+	}
+	return revision, true, err
 }
 
 // WriteStoredRecords streams all keys of a snapshot, a copied data dir or a stopped member on

@@ -49,7 +49,7 @@ func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Option
 		if o.Revision == 0 {
 			s.info.At = time.Now().UTC()
 		}
-		stream, err = host.Records(ctx, cfg, liveMember, o.Revision)
+		stream, err = host.Records(ctx, cfg, liveMember, o.Revision, o.OnlyKey)
 	}
 	if err == nil {
 		defer stream.Close()

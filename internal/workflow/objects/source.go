@@ -28,6 +28,8 @@ type Options struct {
 	// Resources lists the only resources that are needed, as RESOURCE.GROUP or *.GROUP. It saves requests
 	// to a managed cluster; other sources ignore it.
 	Resources []string
+	// OnlyKey is the only key that is needed, if there is one. A running member then leaves out most others.
+	OnlyKey string
 	// WALDir is the WAL directory of a data dir, if it is separate.
 	WALDir string
 	// Scratch is the directory for temporary copies. Empty means the system's temporary directory.
