@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/logging"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -37,6 +38,8 @@ type progress struct {
 	active      []*activeStep
 	drawnLines  int // the number of lines that the running steps occupy
 	quit        chan struct{}
+	// apiIsDown is true from the start of a rebuild until an API server is ready.
+	apiIsDown bool
 }
 
 type activeStep struct {
@@ -65,7 +68,8 @@ func (ui *UI) ShowProgress(p plan.Plan) (update func(run.Update), done func()) {
 }
 
 func newProgress(out io.Writer, p plan.Plan, style report.Options) *progress {
-	s := &progress{out: out, style: style, phases: newPhaseTracker(p, style), stepNumbers: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100}
+	s := &progress{out: out, style: style, phases: newPhaseTracker(p, style), stepNumbers: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100,
+		apiIsDown: p.Expect.BuiltBy != ""}
 	for i, step := range p.Steps {
 		s.stepNumbers[step.ID] = i + 1
 	}
@@ -108,6 +112,10 @@ func (s *progress) update(u run.Update) {
 		s.printStep(u, phase)
 	}
 	s.printPhases(false)
+	if s.apiIsDown && u.Event == casefile.EventDone && u.Step.Action.Kind() == action.KindAwaitAPI {
+		s.apiIsDown = false
+		fmt.Fprintln(s.out, "  →", sprintfIn(s.style.Lang, "The API is back on %s. It serves during the remaining steps and the verification.", cluster.PrintableLine(u.Step.Host)))
+	}
 	s.draw()
 }
 

@@ -95,3 +95,18 @@ func TestPhasesFinishInTheirOrder(t *testing.T) {
 		t.Errorf("got %q, want phase 1 before phase 2", got)
 	}
 }
+
+func TestTheReturnOfTheAPIIsAnnouncedOnce(t *testing.T) {
+	p := plan.Plan{Steps: []plan.Step{{ID: "1", Host: "cp-2", Action: action.AwaitAPI{}}, {ID: "2", Host: "cp-1", Action: action.AwaitAPI{}}}}
+	for builtBy, want := range map[plan.StepID]int{"": 0, "build": 1} {
+		var out strings.Builder
+		p.Expect.BuiltBy = builtBy
+		s := newProgress(&out, p, report.Options{})
+		for _, step := range p.Steps {
+			s.update(run.Update{Step: step, Event: casefile.EventDone})
+		}
+		if got := out.String(); strings.Count(got, "API is back") != want || strings.Contains(got, "back on cp-1") {
+			t.Errorf("built by %q: got %q, want %d announcements, for cp-2", builtBy, got, want)
+		}
+	}
+}
