@@ -80,7 +80,7 @@ type ClockFacts struct {
 type FileSystem struct {
 	Space
 	// Role is the purpose of the path: "etcd-data", "etcd-wal", "snapshots", "kubelet", "runtime",
-	// "logs", "root" or "kubernetes".
+	// "runtime-state", "logs", "root" or "kubernetes".
 	Role string `json:"role"`
 	// For is the requested path. Space.Path is its nearest existing ancestor, or the path itself.
 	For string `json:"for"`

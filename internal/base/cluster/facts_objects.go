@@ -73,6 +73,8 @@ type LeaseState struct {
 	Holder string `json:"holder"`
 	// Renewed is when the holder last renewed the lease, by its own clock.
 	Renewed time.Time `json:"renewed,omitzero"`
+	// Seconds is how long another instance waits for a renewal.
+	Seconds int32 `json:"seconds,omitempty"`
 }
 
 // NodeState is the state of a node according to the API.

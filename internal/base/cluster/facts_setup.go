@@ -46,6 +46,8 @@ type SetupFacts struct {
 	Programs []Program `json:"programs"`
 	// Recorded is when the agent last updated the last known good state. It is unknown if there is none.
 	Recorded Known[time.Time] `json:"recorded"`
+	// Worked is when the agent last saw each link work.
+	Worked map[LinkName]time.Time `json:"worked,omitempty"`
 	// Changes lists the differences from that state, newest first.
 	Changes []SetupChange `json:"changes,omitempty"`
 	// NodeName is the name under which the kubelet registers its Node. It is absent if that is unknown.

@@ -1,6 +1,9 @@
 package cluster
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Workloads is what a host has seen of the things that pods need: their network, Services and DNS.
 type Workloads struct {
@@ -9,6 +12,8 @@ type Workloads struct {
 	UsesPodNetwork bool `json:"usesPodNetwork,omitempty"`
 	// DropsForwarded is true if pods have IPv4 addresses, and the kernel does not forward their packets.
 	DropsForwarded bool `json:"dropsForwarded,omitempty"`
+	// DropsByPolicy is the iptables tool whose FORWARD chain has the policy DROP. Its rules may still accept the pods' packets.
+	DropsByPolicy string `json:"dropsByPolicy,omitempty"`
 	// MissingPlugin is the error that the next pod will get, if the runtime's network needs a plugin that is not installed.
 	MissingPlugin string `json:"missingPlugin,omitempty"`
 	// UntriedNetwork is the runtime's network, if it has replaced the one of all the node's pods, and no canary has used it.
@@ -30,13 +35,23 @@ type Workloads struct {
 	DNSService string `json:"dnsService,omitempty"`
 	// AtDNSService repeats a failed query at that Service, if it has another address.
 	AtDNSService NodeRequest `json:"atDNSService,omitzero"`
-	// HasPolicies is true if a network policy may be why a request to DNS or its pods has failed. It is read only after a failure.
+	// HasPolicies is true if a network policy may keep requests from DNS or its pods. Those of a network plugin are read only after a failure.
 	HasPolicies bool `json:"hasPolicies,omitempty"`
 	// OtherDNS lists the failed queries to the addresses that other nodes give to their pods.
 	OtherDNS []NodeRequest `json:"otherDNS,omitempty"`
+	// OtherPods has a connection to a pod on each of some other nodes.
+	OtherPods []NodeRequest `json:"otherPods,omitempty"`
 	// DNSPods has a connection to some of that Service's ready endpoints. Only an administrator can list them.
 	DNSPods Known[[]NodeRequest] `json:"dnsPods,omitzero"`
 }
+
+// HasAddOn reports whether a pod of a link is among AddOns.
+func (w Workloads) HasAddOn(link LinkName) bool {
+	return slices.ContainsFunc(w.AddOns, func(p AddOnPod) bool { return p.Link == link })
+}
+
+// RecoversQuickly reports whether any one good pod makes a link work on all nodes, so that a repair is judged in seconds.
+func (l LinkName) RecoversQuickly() bool { return l == LinkDNS }
 
 // NodeRequest is the result of a request from a node.
 type NodeRequest struct {
@@ -76,6 +91,8 @@ type AddOnPod struct {
 	Node string `json:"node,omitempty"`
 	// Failure says why it does not work, such as CrashLoopBackOff. It is absent if it is ready, or still starting.
 	Failure string `json:"failure,omitempty"`
+	// Starting is true if it does not fail, and its containers are being created or have only just started.
+	Starting bool `json:"starting,omitempty"`
 	// Error is the last error in its log, if that was read.
 	Error string `json:"error,omitempty"`
 }

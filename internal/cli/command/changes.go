@@ -158,7 +158,7 @@ func runChanges(ctx context.Context, sess *session.Session, s *changeSelection) 
 
 // undoFlags returns the flags with which `salvor undo` finds the changes of a list.
 func (s changeSelection) undoFlags(sess *session.Session, l history.List) string {
-	words := sess.RepeatFlags
+	words := sess.UndoFlags()
 	if s.rewind != "" {
 		words = append(rewindFlag(s.rewind), words...)
 	} else if time.Since(l.Since) > longSearch-history.DefaultPeriod {

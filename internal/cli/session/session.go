@@ -133,5 +133,15 @@ func (sess *Session) WithFleet(do func(*rpc.Fleet) error) error {
 
 // RepeatFlagsIn returns a diagnosis whose next command repeats the flags of the current one.
 func (sess *Session) RepeatFlagsIn(d diagnose.Diagnosis) diagnose.Diagnosis {
-	return d.WithFlags(sess.RepeatFlags, diagnose.Command.Observes)
+	isUndo := func(c diagnose.Command) bool { return c.Verb == diagnose.VerbUndo }
+	return d.WithFlags(sess.RepeatFlags, diagnose.Command.Observes).WithFlags(sess.UndoFlags(), isUndo)
+}
+
+// UndoFlags returns those of RepeatFlags that `salvor undo` accepts.
+func (sess *Session) UndoFlags() []string {
+	words := slices.Clone(sess.RepeatFlags)
+	for i := slices.Index(words, "--gone"); i >= 0; i = slices.Index(words, "--gone") {
+		words = slices.Delete(words, i, i+2)
+	}
+	return words
 }

@@ -11,12 +11,19 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// recordLastGood updates this node's last known good state, if its links up to the controllers work. While pods
-// cannot use the network, a recent change may be why, so that is not recorded.
+// recordLastGood notes which of this node's links work, and updates its last known good state if those up to the
+// controllers do. While pods cannot use the network, a recent change may be why, so that is not recorded.
 func (a *agentWork) recordLastGood(ctx context.Context, seen workflow.Observation) {
 	h, _ := seen.Facts.Host(a.cfg.LocalHost().Name)
 	own := slices.IndexFunc(seen.Diagnosis.Chain, func(n chain.Node) bool { return n.Host == h.Name })
-	if !h.Node.Setup.OK || own < 0 || !seen.Diagnosis.Chain[own].ControlPlane().Works() {
+	if !h.Node.Setup.OK || own < 0 {
+		return
+	}
+	host := setup.Host{Config: a.cfg, Name: h.Name}
+	if err := host.NoteWorking(seen.Diagnosis.Chain[own].Working(), h.Reached.Value.Clock); err != nil {
+		a.w.Progress.Log.Warn("cannot record the last known good state: %v", err)
+	}
+	if !seen.Diagnosis.Chain[own].ControlPlane().Works() {
 		return
 	}
 	isRecent := func(c cluster.SetupChange) bool { return time.Since(c.At) < 24*time.Hour }
@@ -29,7 +36,7 @@ func (a *agentWork) recordLastGood(ctx context.Context, seen workflow.Observatio
 			programs[i].Since = h.Reached.Value.Clock.Add(-time.Second) // the check has read its files since
 		}
 	}
-	if err := (setup.Host{Config: a.cfg, Name: h.Name}).Update(ctx, programs, time.Now()); err != nil {
+	if err := host.Update(ctx, programs, time.Now()); err != nil {
 		a.w.Progress.Log.Warn("cannot record the last known good state: %v", err)
 	}
 }

@@ -34,7 +34,7 @@ func Each() []Action {
 		MakeObjects{}, TakeObjectsBack{}, MakeListedObjects{}, RemoveListedObjects{}, EditObjects{}, AwaitField{}, CreateVolume{},
 		RebindClaims{}, AwaitWorkloads{},
 		AwaitQuarantine{}, RecordPods{}, StartCanary{}, WalkCanary{}, EndCanary{}, AwaitNotReady{}, RunHook{}, ProveIdle{}, ReleaseNode{},
-		EditFiles{}, RunCommand{}, RestartUnit{}, AwaitProgram{},
+		EditFiles{}, RunCommand{}, RestartUnit{}, AwaitProgram{}, AwaitLink{},
 		DowngradeFiles{}, UndoDowngrade{}, PullImage{},
 		ReplaceFiles{}, RestartPods{},
 		UpdateMember{}, ReaddressFiles{}, RestoreAddresses{}, ReaddressObjects{},

@@ -30,6 +30,8 @@ type Outage struct {
 	Manual []i18n.Text `json:"manual,omitempty"`
 	// Command is the shell command in Manual, if there is one.
 	Command string `json:"command,omitempty"`
+	// UndoByHand has the IDs of the changes that probably caused it, if only a person may undo them.
+	UndoByHand []string `json:"undoByHand,omitempty"`
 	// Images lists the missing images that the repair copies from other hosts.
 	Images []ImageCopy `json:"images,omitempty"`
 }
@@ -51,6 +53,8 @@ func (d Diagnosis) Name() i18n.Text {
 		return i18n.Textf("a recovery is unfinished")
 	case d.Scenario == Healthy && d.HasWarnings():
 		return i18n.Textf("serving, with warnings")
+	case d.Scenario == AllLost && d.hasOvertakenSurvivor():
+		return i18n.Textf("quorum lost, and the disks are behind")
 	case len(d.Outages) == 0:
 		return i18n.Text{}
 	case chain.NoneWorks(d.Chain, cluster.LinkAPIServer):
@@ -169,6 +173,9 @@ func (o Outage) summary() i18n.Text {
 // outageStep returns the outage's own command. Without one, a person has to remove the cause of its errors, and to read
 // the log if Salvor has found none.
 func (d Diagnosis) outageStep(v view.Cluster, first Outage) Step {
+	if len(first.UndoByHand) > 0 {
+		return planStep(VerbUndo, first.UndoByHand...)
+	}
 	if len(d.WantedWorkers(v.Facts)) > 0 && first.Link.Pod == "" && first.Link.Name.IsForPods() && first.Command == "" {
 		return planStep(VerbRecover) // it also examines the workers
 	}
@@ -254,7 +261,10 @@ func proposedOutage(f cluster.Facts, host string, l chain.Link) Outage {
 			o.Errors = otherErrors(r.Trouble.Suspects[0], l)
 		}
 	}
-	switch {
+	switch tool := h.Node.Objects.Value.Workloads.Value.DropsByPolicy; {
+	case len(o.Repair) == 0 && l.Unforwarded && tool != "":
+		o.Command, o.Manual = tool+" -P FORWARD ACCEPT", []i18n.Text{i18n.Textf(
+			"The policy of the FORWARD chain is DROP, as Docker and some firewalls set it. Accept the pods' packets on every node, also in the rules that are loaded at boot.")}
 	case len(o.Repair) > 0, l.Name.IsForPods():
 	case l.Name != cluster.LinkEndpoint:
 		return withImages(f, h, o)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 )
 
@@ -56,6 +57,9 @@ func withSuspects(f cluster.Facts, all []Outage) []Outage {
 		}
 		if o.Changes = slices.Concat(s.Changes, o.Changes); !s.Undo.IsZero() {
 			o.Repair, o.Undoes, o.Manual, o.Command = append(slices.Clip(o.Repair), s.Undo), true, nil, ""
+		} else if len(s.ByHand) > 0 && len(o.Repair) == 0 {
+			o.UndoByHand, o.Command, o.Manual = s.ByHand, "", []i18n.Text{i18n.Textf(
+				"Salvor does not try to undo this by itself, because that would weaken admission control or bring back an old credential. The next command shows the undo.")}
 		}
 	}
 	return all

@@ -92,8 +92,8 @@ func TestProgramThatKeepsRestartingIsBroken(t *testing.T) {
 		scheduler := &w.Node("m1").Setup.Value.Programs[5]
 		scheduler.Crashes, scheduler.Fatal, scheduler.Errors = crashes, crashes > 0, []string{"invalid profile"}
 		d := diagnose.Diagnose(w.Facts)
-		if d.Scenario != want || d.AwaitsEvidence() != (crashes == 1) || crashes == 2 && !strings.Contains(d.Summary.String(), "kube-scheduler exits: invalid profile") {
-			t.Errorf("%d crashes: got %s (%s), awaits evidence: %v; want %s", crashes, d.Scenario, d.Summary, d.AwaitsEvidence(), want)
+		if d.Scenario != want || d.AwaitsEvidence(true) != (crashes == 1) || crashes == 2 && !strings.Contains(d.Summary.String(), "kube-scheduler exits: invalid profile") {
+			t.Errorf("%d crashes: got %s (%s), awaits evidence: %v; want %s", crashes, d.Scenario, d.Summary, d.AwaitsEvidence(true), want)
 		}
 	}
 }
@@ -111,15 +111,18 @@ func TestEvidenceIsAwaitedWhileAPodIsReplaced(t *testing.T) {
 		world *stories.World
 		want  bool
 	}{
-		"the old pod still serves":     {edited(15*time.Second, false), true},
-		"the new pod has not started":  {edited(15*time.Second, true), true},
-		"no pod has come for long":     {edited(time.Hour, true), false},
-		"every node has its repair":    {withPods().BadManifest("m1", "m2"), false},
-		"a sandbox has failed once":    {withPods().EachWorkloads(noSandbox("hm1", 1)), true},
-		"a sandbox keeps failing":      {withPods().EachWorkloads(noSandbox("hm1", 3)), false},
+		"the old pod still serves":    {edited(15*time.Second, false), true},
+		"the new pod has not started": {edited(15*time.Second, true), true},
+		"no pod has come for long":    {edited(time.Hour, true), false},
+		"every node has its repair":   {withPods().BadManifest("m1", "m2"), false},
+		"a sandbox has failed once":   {withPods().EachWorkloads(noSandbox("hm1", 1)), true},
+		"a sandbox keeps failing":     {withPods().EachWorkloads(noSandbox("hm1", 3)), false},
+		"space may have been freed": {withPods().EachWorkloads(noSandbox("hm1", 3)).EachWorkloads(func(x *cluster.Workloads) {
+			x.Sandboxes[0].Error = "write config.json: no space left on device"
+		}), true},
 		"the DNS pods say what is bad": {withPods().DNSCrashes(), false},
 	} {
-		if got := diagnose.Diagnose(c.world.Facts).AwaitsEvidence(); got != c.want {
+		if got := diagnose.Diagnose(c.world.Facts).AwaitsEvidence(true); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
@@ -147,5 +150,31 @@ func TestOnlyTheSameErrorIsNoBetter(t *testing.T) {
 		if got := diagnose.Diagnose(c.world.Facts).IsNoBetterThan(before); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+func TestOnlyStartingDNSPodsAreAwaitedForLong(t *testing.T) {
+	for _, starting := range []bool{false, true} {
+		d := diagnose.Diagnose(withPods().DNSCrashes().EachWorkloads(func(x *cluster.Workloads) {
+			x.AddOns = []cluster.AddOnPod{{Link: cluster.LinkDNS, Pod: "kube-system/coredns-1", Starting: starting}}
+		}).Facts)
+		if first, later := d.AwaitsEvidence(false), d.AwaitsEvidence(true); !first || later != starting {
+			t.Errorf("a pod is starting: %t: got a second look: %t, and more: %t", starting, first, later)
+		}
+	}
+}
+
+func TestANodeWhosePodsNobodyReaches(t *testing.T) {
+	w := withPods()
+	reach := func(from, failure string) diagnose.Diagnosis {
+		w.Node(from).Objects.Value.Workloads.Value.OtherPods = []cluster.NodeRequest{{Node: "hm3", Address: "10.244.3.7", Error: failure}}
+		return diagnose.Diagnose(w.Facts)
+	}
+	w.Node("m3").Objects.Value.Workloads.Value.DropsByPolicy = "iptables"
+	if d := reach("m1", "i/o timeout"); d.Scenario != diagnose.Degraded || d.Step.Shell != "iptables -P FORWARD ACCEPT" || !slices.Equal(d.Step.Hosts, []string{"hm3"}) {
+		t.Errorf("got %s with the step %+v, want the policy of hm3 changed", d.Scenario, d.Step)
+	}
+	if d := reach("m2", ""); d.Scenario != diagnose.Healthy {
+		t.Errorf("another node reaches them: got %s: %s", d.Scenario, d.Summary)
 	}
 }

@@ -5,19 +5,23 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/host/logscan"
 )
 
 // The functions in this file guide a command that repairs an outage in several rounds.
 
 // AwaitsEvidence reports whether a diagnosis in a few seconds may know more about a cluster whose data is intact.
-func (d Diagnosis) AwaitsEvidence() bool {
+// isRepeated is true if it is not the first one.
+func (d Diagnosis) AwaitsEvidence(isRepeated bool) bool {
 	onlyLinksFail := len(d.Outages) > 0 || d.Level.Data == D0 && slices.Contains([]Scenario{Healthy, Degraded, Unreachable}, d.Scenario)
-	return onlyLinksFail && slices.ContainsFunc(d.Chain, func(n chain.Node) bool {
+	needsSpace := rules.Has(d.Findings, rules.DiskFull, rules.NodeDiskFull) // there is no repair until then
+	return onlyLinksFail && !needsSpace && slices.ContainsFunc(d.Chain, func(n chain.Node) bool {
 		hasRepair := slices.ContainsFunc(d.Repairs(), func(o Outage) bool { return o.Host == n.Host })
 		explainedElsewhere := func(l chain.Link) bool { return l.Name == cluster.LinkDNS && len(d.Repairs()) > 0 }
 		return !hasRepair && slices.ContainsFunc(n.Links, func(l chain.Link) bool {
-			return l.Pending && !explainedElsewhere(l) && (!l.State.Passed() || d.Scenario != Healthy)
+			isConfirmed := l.Steady && isRepeated
+			return l.Pending && !isConfirmed && !explainedElsewhere(l) && (!l.State.Passed() || d.Scenario != Healthy)
 		})
 	})
 }

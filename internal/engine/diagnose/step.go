@@ -59,6 +59,7 @@ const (
 	VerbPlan       Verb = "case plan"
 	VerbRecover    Verb = "recover"
 	VerbRestore    Verb = "restore"
+	VerbUndo       Verb = "undo"
 	VerbResume     Verb = "case resume"
 	VerbRenew      Verb = "cluster certs renew"
 	VerbNodes      Verb = "workloads nodes"

@@ -214,7 +214,7 @@ func (s State) outageWorkers() Need {
 const maxWaits = 25
 
 func (s State) evidence() Need {
-	return needIf(s.onlyRepairs() && s.Diagnosis.AwaitsEvidence() && s.Waited < maxWaits, Evidence)
+	return needIf(s.onlyRepairs() && s.Diagnosis.AwaitsEvidence(s.Waited > 0) && s.Waited < maxWaits, Evidence)
 }
 
 func (s State) recordedRevision() Need { return needIf(s.rebuilds(), RecordedRevision) }

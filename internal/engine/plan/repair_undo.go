@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
@@ -44,6 +45,9 @@ func (r *repairer) undoChanges() {
 	}
 	for _, s := range u.steps(r.facts.Config, u.Host, r.choices.Case) {
 		r.then(s.Host, s.Host, s.Action)
+	}
+	if o.Link.Name.RecoversQuickly() {
+		r.then(u.Host, u.Host, action.AwaitLink{Link: o.Link.Name})
 	}
 	for _, item := range u.Objects {
 		if item.Change == worklist.Created {

@@ -22,7 +22,7 @@ func TestUndoAsARepairEndsWithTheCanary(t *testing.T) {
 	c := undoOf(worklist.Item{Ref: worklist.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: "kube-system", Name: "coredns"}, Change: worklist.Edited})
 	c.Undo.Reverts, c.Undo.Overwrites = []cluster.SetupChange{{Name: "ConfigMap kube-system/coredns"}}, []string{"ConfigMap kube-system/coredns"}
 	p := mustBuild(t, w, c)
-	const want = "make-objects@hm2 start-canary@hm1 walk-canary@hm1 walk-canary@hm2 walk-canary@hm3 end-canary@hm1"
+	const want = "make-objects@hm2 await-link@hm2 start-canary@hm1 walk-canary@hm1 walk-canary@hm2 walk-canary@hm3 end-canary@hm1"
 	if _, shown := p.FileChanges(); stepsInOrder(p) != want || len(shown) != 1 || !p.IsWorthUndoing() {
 		t.Errorf("got %s, which shows %v; want %s with one diff, and worth a rollback", stepsInOrder(p), shown, want)
 	}

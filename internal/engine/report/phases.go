@@ -59,7 +59,7 @@ func hostsOf(s plan.Step) []string {
 func concludesPhase(a action.Action) bool {
 	return slices.Contains([]action.Kind{action.KindAwaitQuorum, action.KindCheckHash, action.KindCanary, action.KindAwaitAPI,
 		action.KindAwaitQuarantine, action.KindAwaitBalancer, action.KindAwaitCertificates, action.KindAwaitField,
-		action.KindAwaitProgram, action.KindAwaitNodes, action.KindAwaitPods, action.KindRecordPods, action.KindReleaseLeases}, a.Kind())
+		action.KindAwaitProgram, action.KindAwaitLink, action.KindAwaitNodes, action.KindAwaitPods, action.KindRecordPods, action.KindReleaseLeases}, a.Kind())
 }
 
 // phaseTitles returns the title of each step's phase.

@@ -156,7 +156,7 @@ func (v verifier) leaseFromBefore() string {
 	for _, h := range v.Facts.Hosts {
 		o := h.Node.Objects.Value
 		for _, l := range o.Leases.Value {
-			if age := chain.LeaseAge(o, l, v.Facts.Hosts); age > renewDeadline && age <= chain.AbandonedLeaseAge {
+			if age := chain.LeaseAge(o, l, v.Facts.Hosts); age > renewDeadline && age <= chain.AbandonedLeaseAge+chain.ExtraLeaseTime(l) {
 				return l.Name
 			}
 		}

@@ -84,9 +84,9 @@ func iptablesVerdict(option, target string) verdict {
 	return jump // a target such as LOG has no chain, so the packet goes on
 }
 
-// DropsForwarded returns the iptables tool whose FORWARD chain has the policy DROP, or "".
-func DropsForwarded(ctx context.Context) string {
-	for _, tool := range []string{"iptables", "iptables-legacy", "iptables-nft"} {
+// DropsForwarded returns the first of some iptables tools whose FORWARD chain has the policy DROP, or "".
+func DropsForwarded(ctx context.Context, tools ...string) string {
+	for _, tool := range tools {
 		if strings.HasPrefix(string(output(ctx, tool, "-w", "1", "-S", "FORWARD")), "-P FORWARD DROP") {
 			return tool
 		}

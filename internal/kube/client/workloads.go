@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -59,8 +60,8 @@ func (c *Client) DaemonSets(ctx context.Context) ([]appsv1.DaemonSet, error) {
 
 // ServiceEndpoints returns the endpoints of a Service.
 func (c *Client) ServiceEndpoints(ctx context.Context, namespace, name string) (all []discoveryv1.Endpoint, err error) {
-	slices, err := listSmall[discoveryv1.EndpointSlice](ctx, c, endpointSlicesPath(namespace, name), mediaJSON)
-	for _, s := range slices {
+	parts, err := listSmall[discoveryv1.EndpointSlice](ctx, c, endpointSlicesPath(namespace, name), mediaJSON)
+	for _, s := range parts {
 		all = append(all, s.Endpoints...)
 	}
 	return all, err
@@ -80,23 +81,25 @@ func (c *Client) HasNetworkPolicy(ctx context.Context, namespace string) (bool, 
 	return len(p.Items) > 0, err
 }
 
-// HasPluginPolicy reports whether there is any network policy of a kind that a network plugin has defined.
-func (c *Client) HasPluginPolicy(ctx context.Context) (bool, error) {
+// HasPluginPolicy reports whether a network policy of a kind that a network plugin has defined can apply to the pods
+// in some namespaces. A staged policy enforces nothing.
+func (c *Client) HasPluginPolicy(ctx context.Context, namespaces []string) (found bool, err error) {
 	crds, err := c.CRDNames(ctx)
 	for _, crd := range crds {
 		plural, group, _ := strings.Cut(crd, ".")
-		if !strings.HasSuffix(plural, "networkpolicies") {
+		if !strings.HasSuffix(plural, "networkpolicies") || strings.HasPrefix(plural, "staged") {
 			continue
 		}
 		versions, err := c.Versions(ctx, group)
-		var p page[metadata]
 		for _, v := range versions {
-			if err == nil && len(p.Items) == 0 {
-				err = ignoreNotFound(c.get(ctx, withLimit("/apis/"+v+"/"+plural, 1), mediaMetadata, &p))
+			if err == nil && !found {
+				err = ignoreNotFound(listPaged(ctx, c, "/apis/"+v+"/"+plural, mediaMetadata, 500, func(policy *metadata) {
+					found = found || policy.Namespace == "" || slices.Contains(namespaces, policy.Namespace)
+				}))
 			}
 		}
-		if err != nil || len(p.Items) > 0 {
-			return err == nil, err
+		if err != nil || found {
+			return found, err
 		}
 	}
 	return false, err

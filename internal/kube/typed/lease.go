@@ -13,6 +13,8 @@ import (
 type Lease struct {
 	Holder  string
 	Renewed time.Time
+	// Seconds is its duration.
+	Seconds int32
 	// Host is the kubernetes.io/hostname label of an API server's identity Lease. It is empty for
 	// other Leases.
 	Host string
@@ -35,6 +37,9 @@ func LeaseOf(l *coordinationv1.Lease) Lease {
 	}
 	if l.Spec.HolderIdentity != nil {
 		out.Holder = *l.Spec.HolderIdentity
+	}
+	if l.Spec.LeaseDurationSeconds != nil {
+		out.Seconds = *l.Spec.LeaseDurationSeconds
 	}
 	if l.Spec.RenewTime != nil {
 		out.Renewed = l.Spec.RenewTime.UTC()

@@ -21,7 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
 
-// reissue replaces a program's certificates that are lost, or do not fit their key, their CA or the cluster's endpoint.
+// reissue replaces a program's certificates that are lost, or do not fit their key, their CA or the API's addresses.
 func (d *draft) reissue(p cluster.Program) {
 	n, _ := d.host.Config.Node(d.host.Name)
 	layout := distro.OfNode(n).Layout(d.host.Root, n)
@@ -71,7 +71,7 @@ func (d *draft) reissueOne(p cluster.Program, dir string, c distro.CertificateFi
 	case len(old) == 0 || key.Unknown:
 	case issued && !fits, !issued && logscan.RejectsIssuer(d.evidence(p)):
 		pair, err = signer.Successor(old[0], d.Trouble.At, d.lifetime(signer, old[0], old[0]))
-	case issued && missingName != "" && c.Role == "apiserver" && d.Trouble.Link == cluster.LinkEndpoint && old[0].VerifyHostname(missingName) != nil:
+	case issued && missingName != "" && c.Role == "apiserver" && slices.Contains([]cluster.LinkName{cluster.LinkEndpoint, cluster.LinkServices}, d.Trouble.Link) && old[0].VerifyHostname(missingName) != nil:
 		pair.Cert, err = signer.AddNames(pair.Cert, []string{missingName})
 	}
 	if err != nil || bytes.Equal(pair.Cert, certificate.Data) {

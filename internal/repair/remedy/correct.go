@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/logscan"
+	"github.com/salvor-project/salvor/internal/host/proc"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
@@ -27,6 +28,7 @@ func (d *draft) correct(ctx context.Context, p cluster.Program) {
 	d.dropRejected(ctx, p)
 	d.reissue(p)
 	d.bypassProxy(p)
+	d.retryFreePort(p)
 	if p.Link == cluster.LinkKubelet || p.Name == "k3s" {
 		d.correctPodNetwork(p)
 	}
@@ -84,6 +86,18 @@ func (d *draft) moveBack(p cluster.Program) {
 			step := i18n.Textf("restore %s from %s", filepath.Base(f.Name), copies[0].Name)
 			copies[0].Name = f.Name
 			d.write(p, step, copies[0])
+		}
+	}
+}
+
+// retryFreePort ends the backoff of a program that has exited because a port was taken, if it no longer is.
+func (d *draft) retryFreePort(p cluster.Program) {
+	if !p.Fatal || p.Running() || slices.Contains(d.Restart, p.Name) {
+		return
+	}
+	if at, wasBusy := logscan.BusyAddress(p.Errors[0]); wasBusy {
+		if sockets, err := proc.Listeners(at); err == nil && len(sockets) == 0 {
+			d.run(p, i18n.Textf("restart %s, because port %d is free now", p.Name, at.Port()))
 		}
 	}
 }

@@ -59,7 +59,7 @@ func (d *draft) restoreSingle(p cluster.Program, good setup.Item, needed bool) {
 	switch {
 	case needed, !resolved.IsIntact(), d.restoresPKI && !good.IsCA():
 	case v.ReplacesCA() && !d.restoresPKI && logscan.IsAboutTLS(evidence): // write says why it refuses
-	case strings.Contains(evidence, good.Name) && !v.Now.IsCA() && v.Now.Link == "":
+	case strings.Contains(evidence, good.Name) && (!v.Now.IsCA() || d.addsUnusedCAs(v.Now, good)) && v.Now.Link == "":
 	default:
 		return
 	}

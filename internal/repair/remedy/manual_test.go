@@ -33,3 +33,14 @@ func TestNamespaceInAnErrorPointsAtNoLine(t *testing.T) {
 		t.Errorf("got the advice %v, want none about a line", r.Manual)
 	}
 }
+
+func TestAPortThatIsFreeAgainOnlyNeedsARestart(t *testing.T) {
+	n := newNode(t)
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	n.must(err)
+	_, taken := net.Listen("tcp", l.Addr().String())
+	n.must(l.Close())
+	if r := n.repair("kube-apiserver", taken.Error()); !r.OnlyRestarts() || !strings.Contains(r.Summary(), "is free now") {
+		t.Errorf("got %v and %v, want a restart", r.Steps, r.Manual)
+	}
+}

@@ -104,3 +104,26 @@ func TestRotatedCAIsNotReplaced(t *testing.T) {
 		n.work()
 	}
 }
+
+func TestSecondCAThatAProgramRejectsIsTakenOut(t *testing.T) {
+	const name = pkiDir + "ca.crt"
+	for _, c := range []struct{ wasRecorded, hasIssued bool }{{}, {wasRecorded: true}, {hasIssued: true}} {
+		n := newLivedNode(t, "kubeadm", true)
+		old, key := n.read(name), n.read(pkiDir+"ca.key")
+		second, err := certs.NewCA(n.File(name).Certificate(), time.Now().Add(-400*day))
+		n.must(err)
+		n.write(name, string(second.Cert))
+		if n.write(pkiDir+"ca.key", string(second.Key)); c.hasIssued {
+			n.writeKubeconfig(setup.AdminKubeconfig)
+		}
+		bundle := old + n.read(name)
+		n.write(name, bundle)
+		if n.write(pkiDir+"ca.key", key); c.wasRecorded {
+			n.work()
+		}
+		r := n.recover(failure{"kube-apiserver", `error reading CA cert file "` + name + `": expected 1 certificate, found 2`})
+		if isOut := n.read(name) == old; isOut == c.hasIssued {
+			t.Errorf("%+v: got %v, and the second CA is taken out: %t", c, r.Steps, isOut)
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/host/startup"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 	"github.com/salvor-project/salvor/internal/repair/setup"
@@ -38,12 +39,23 @@ func (d *draft) checkCertificates(before, after setup.Item) error {
 	case next == nil:
 	case d.Trouble.At.After(next.NotAfter):
 		return i18n.Errorf("the earlier certificate has expired; run `salvor cluster certs renew`")
-	case before.IsCA() && after.IsCA() && !bytes.Equal(before.Data, after.Data) && !(d.restoresPKI && slices.Contains(d.Trouble.ReplacedCAs, after.Name)):
+	case before.IsCA() && after.IsCA() && !bytes.Equal(before.Data, after.Data) && !d.addsUnusedCAs(before, after) && !(d.restoresPKI && slices.Contains(d.Trouble.ReplacedCAs, after.Name)):
 		return i18n.Errorf("the CA was replaced, and other nodes may depend on the new one; see `salvor vault put-back --help`")
 	case current != nil && next.NotAfter.Before(current.NotAfter) && d.sameIssuer(next, current) && d.hasKey(before):
 		return i18n.Errorf("its certificate is valid until %s, and the earlier one expires sooner", current.NotAfter.Format(time.DateOnly))
 	}
 	return nil
+}
+
+// addsUnusedCAs reports whether a bundle is a CA's earlier file with more CAs, while the host still signs with the earlier
+// one and has no certificate from the others.
+func (d *draft) addsUnusedCAs(bundle, earlier setup.Item) bool {
+	added := bytes.Replace(bundle.Data, bytes.TrimSpace(earlier.Data), nil, 1)
+	return len(added) < len(bundle.Data) && d.hasKey(earlier) && !slices.ContainsFunc(d.record.Files(), func(f setup.Item) bool {
+		now := d.host.File(f.Name)
+		issued, _ := pki.Issued(now.Credential(), added)
+		return issued && !now.IsCA()
+	})
 }
 
 // hasKey reports whether a certificate's private key is in the file itself, or in the file for its key.

@@ -86,7 +86,7 @@ func isReloaded(v Versions, all []Versions, now time.Time) bool {
 
 // reloaded returns the item to record for a file that was reloaded.
 func reloaded(v Versions) Item {
-	if reloadedKind.Match(v.Good.Data) { // the API server may have rejected it, which shows only at its next start
+	if reloadedKind.Match(v.Good.Data) || v.Good.IsCA() { // the program may have rejected it, which shows only at its next start
 		if v.Now.AtStart = v.Good.AtStart; v.Now.AtStart == nil {
 			v.Now.AtStart = &v.Good
 		}

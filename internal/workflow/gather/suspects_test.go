@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/needs"
@@ -283,4 +284,91 @@ func (a addOnWorld) bringsAllBindingsBack() {
 			a.Errorf("got the bindings %v in %d steps, want %v in one", after, len(p.Steps), before)
 		}
 	}
+}
+
+func TestIntegrationRepairInAClusterWithAPast(t *testing.T) {
+	a := newAddOnWorld(t)
+	for _, step := range []func(){a.keepsWhatDNSHasWorkedWith, a.restartsBeforeItReverts, a.leavesACredentialToAPerson, a.deletesAnAPIServiceWithoutPods} {
+		step()
+	}
+}
+
+// dnsLogs returns a cluster whose DNS pods run, and do not become ready.
+func dnsLogs(line string) *stories.World {
+	return withPods().DNSCrashes().EachWorkloads(func(x *cluster.Workloads) { x.AddOns[0].Failure, x.AddOns[0].Error = "", line })
+}
+
+func (a addOnWorld) keepsWhatDNSHasWorkedWith() {
+	a.send(http.MethodPatch, rbacAPI+"clusterroles/system:coredns", `{"rules":[]}`)
+	a.send(http.MethodPatch, systemCore+"services/kube-dns", `{"spec":{"selector":{"k8s-app":"coredns"}}}`)
+	a.send(http.MethodPatch, systemCore+"services/kube-dns", `{"spec":{"selector":{"k8s-app":"kube-dns"}}}`)
+	_, p, ran := a.repair(dnsLogs(`cannot list resource "services"`))
+	a.want(rbacAPI+"clusterroles/system:coredns", "rules", "services")
+	a.want(systemCore+"services/kube-dns", "spec selector", "kube-dns")
+	if !p.HasStep(action.KindAwaitLink) {
+		a.Error("the plan does not check whether the undo has helped")
+	}
+	a.rollBack(ran)
+
+	watched := dnsIsSilent()
+	watched.Node("m2").Setup.Value.Worked = map[cluster.LinkName]time.Time{cluster.LinkDNS: time.Now().Add(time.Minute)}
+	if d, _, _ := a.repair(watched); len(d.Outages[0].Changes) != 1 {
+		a.Errorf("got the suspects %+v, want only the role, which no pod has started with", d.Outages[0].Changes)
+	}
+	a.want(rbacAPI+"clusterroles/system:coredns", "rules", "services")
+}
+
+func (a addOnWorld) restartsBeforeItReverts() {
+	a.send(http.MethodPatch, corefilePath, `{"data":{"file":"cache 60"}}`)
+	a.send(http.MethodPatch, corednsPath, `{"spec":{"template":{"metadata":{"annotations":{"kubectl.kubernetes.io/restartedAt":"earlier"}}}}}`)
+	d, _, _ := a.repair(dnsLogs("i/o timeout"))
+	a.want(corefilePath, "data file", "cache 60")
+	a.want(corednsPath, restartedAtPath, "T")
+	a.repair(dnsLogs("i/o timeout"), suspects.Tried(d.Repairs())...)
+	a.want(corefilePath, "data file", "forward")
+}
+
+func (a addOnWorld) leavesACredentialToAPerson() {
+	const secret = systemCore + "secrets/upstream"
+	a.send(http.MethodPost, systemCore+"secrets", `{"metadata":{"name":"upstream"},"data":{"key":"b2xk"}}`)
+	a.send(http.MethodPatch, corednsPath, `{"spec":{"template":{"spec":{"imagePullSecrets":[{"name":"upstream"}]}}}}`)
+	a.send(http.MethodPatch, secret, `{"data":{"key":"bmV3"}}`)
+	a.send(http.MethodDelete, secret, "{}")
+	a.send(http.MethodPost, systemCore+"secrets", `{"metadata":{"name":"upstream"},"data":{"key":"bmV3ZXI="}}`)
+	var tried []string
+	for range 10 {
+		d, p, ran := a.repair(dnsIsSilent(), tried...)
+		if a.want(secret, "data key", "bmV3ZXI="); p.ID == "" {
+			if !strings.HasPrefix(d.Next, "salvor undo ") {
+				a.Errorf("got the next step %q, want the undo of the Secret's change", d.Next)
+			}
+			return
+		}
+		a.rollBack(ran)
+		tried = append(tried, suspects.Tried(d.Repairs())...)
+	}
+	a.Errorf("the trials do not end: %q", tried)
+}
+
+func (a addOnWorld) deletesAnAPIServiceWithoutPods() {
+	const apiServices, name = "/apis/apiregistration.k8s.io/v1/apiservices", "v1beta1.metrics.k8s.io"
+	a.send(http.MethodPost, apiServices, `{"metadata":{"name":"`+name+`"},"spec":{"group":"metrics.k8s.io","version":"v1beta1","groupPriorityMinimum":100,
+		"versionPriority":100,"insecureSkipTLSVerify":true,"service":{"namespace":"kube-system","name":"metrics-server"}}}`)
+	outage := func(after time.Duration) *stories.World {
+		w := withPods().EachObjects(func(o *cluster.APIObjects) {
+			o.Unavailable = cluster.Is(cluster.Names{Count: 1, First: []string{name + ": ServiceNotFound"}})
+		})
+		w.Facts.At = time.Now().Add(after)
+		return w
+	}
+	if _, p, _ := a.repair(outage(-time.Minute)); p.ID != "" {
+		a.Error("got a plan while its Service may still be applied")
+	}
+	watched := outage(time.Minute)
+	watched.Node("m1").Setup.Value.Worked = map[cluster.LinkName]time.Time{cluster.LinkDiscovery: time.Now().Add(time.Minute)}
+	if d, p, _ := a.repair(watched); p.ID != "" || !strings.Contains(d.Step.Shell, "kubectl delete apiservice "+name) {
+		a.Errorf("after it has worked: got the plan %q and the command %q, want only a command that deletes it", p.ID, d.Step.Shell)
+	}
+	a.repair(outage(time.Minute))
+	a.want(apiServices+"/"+name, "spec", "<nil>")
 }

@@ -11,12 +11,14 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
 	"github.com/salvor-project/salvor/internal/workflow/gather"
 	"github.com/salvor-project/salvor/internal/workflow/suspects"
 )
 
-// maxPlans limits the plans of one recovery, in case each repair seems to uncover a new cause.
-const maxPlans = 5
+// maxPlans limits the plans of one recovery, in case each repair seems to uncover a new cause. It exceeds the
+// trials of package suspects, because a failed trial is taken back by the attempt after it.
+const maxPlans = 6
 
 // Attempt is one diagnosis, and how far the plan for it got.
 type Attempt struct {
@@ -89,13 +91,38 @@ func (s *series) next(ctx context.Context) (goesOn bool, err error) {
 			s.w.Progress.Print("Salvor makes a new plan, because %s.", err)
 			return true, nil
 		}
+		if resumed, ok := s.resumedAttempt(unfinished.Case, p, err); ok && ctx.Err() == nil && s.mayHaveUncoveredCause(resumed) {
+			s.goOnAfter(resumed)
+			return true, nil
+		}
 		return err == nil && p.Undoes != "", err // a rollback recovers nothing
 	case ctx.Err() == nil && s.mayHaveUncoveredCause(a):
-		s.operator.NotEnough(a)
-		s.earlier, s.options.Tried = &a, append(s.options.Tried, a.Diagnosis.Problem())
+		s.goOnAfter(a)
 		return true, nil
 	}
 	return false, s.operator.Finish(ctx, fleet, a, s.earlier)
+}
+
+// goOnAfter notes a failed attempt, which the next one takes back if it has not helped.
+func (s *series) goOnAfter(a Attempt) {
+	s.operator.NotEnough(a)
+	s.earlier, s.options.Tried = &a, append(s.options.Tried, a.Diagnosis.Problem())
+}
+
+// resumedAttempt describes a repair that an earlier command began, and that has ended with an error.
+func (s *series) resumedAttempt(name string, p plan.Plan, ended error) (Attempt, bool) {
+	if ended == nil || p.Task != plan.TaskRepair {
+		return Attempt{}, false
+	}
+	dir, err := cases.Open(s.w, name)
+	if err != nil {
+		return Attempt{}, false
+	}
+	c, err := dir.Load()
+	if err != nil || c.Diagnosis == nil {
+		return Attempt{}, false
+	}
+	return Attempt{Result: workflow.Result{Plan: p, CaseDir: dir}, Diagnosis: *c.Diagnosis, Err: ended}, true
 }
 
 func (s *series) attempt(ctx context.Context, fleet *rpc.Fleet) (a Attempt) {

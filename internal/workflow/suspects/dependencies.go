@@ -16,14 +16,21 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
-const rbacGroup = "rbac.authorization.k8s.io"
+const (
+	rbacGroup      = "rbac.authorization.k8s.io"
+	apiServiceKind = "apiregistration.k8s.io/APIService"
+)
 
 // dependencies are the objects that a link depends on. They include those that it depended on before a change.
 type dependencies struct {
 	// users has an entry for each object, with the workloads that read it or are subject to it.
 	users map[worklist.Need][]worklist.Ref
-	// rejects has the objects that keep those workloads from creating pods.
+	// rejects has the objects that do harm by existing, such as those that keep the workloads from creating pods.
 	rejects map[worklist.Need]bool
+	// backends has the workloads that the link's Services select or have selected.
+	backends map[worklist.Need]bool
+	// worked is when the link is last known to have worked.
+	worked time.Time
 	// onlyMissing is true if the link is broken because the objects do not exist.
 	onlyMissing bool
 	// errors are what the link and its pods report.
@@ -42,7 +49,8 @@ type finder struct {
 
 // newFinder returns a finder that has the dependencies of the link in a question.
 func newFinder(ctx context.Context, cfg cluster.Config, api *rpc.Host, q Question, all []changes.Change) *finder {
-	f := &finder{dependencies: dependencies{users: map[worklist.Need][]worklist.Ref{}, rejects: map[worklist.Need]bool{}, errors: []string{q.Link.Why.String()}}}
+	f := &finder{dependencies: dependencies{users: map[worklist.Need][]worklist.Ref{}, rejects: map[worklist.Need]bool{}, backends: map[worklist.Need]bool{},
+		worked: lastWorked(q.Facts, q.Link.Name), errors: []string{q.Link.Why.String()}}}
 	for _, c := range all {
 		f.former = append(f.former, c.Versions()...)
 	}
@@ -163,6 +171,7 @@ func (f *finder) addDNS(facts cluster.Facts) {
 }
 
 func (f *finder) addAggregatedAPIs(facts cluster.Facts) {
+	var failures []time.Time
 	for _, h := range facts.Hosts {
 		for _, unavailable := range h.Node.Objects.Value.Unavailable.Value.First {
 			r := collection("apiregistration.k8s.io", "APIService", "")
@@ -171,8 +180,28 @@ func (f *finder) addAggregatedAPIs(facts cluster.Facts) {
 			for _, o := range f.versions(r) {
 				f.addService(edit.Text(o.Body, "spec", "service", "namespace"), edit.Text(o.Body, "spec", "service", "name"))
 			}
+			for _, o := range f.list(r) {
+				failures = append(failures, f.judgeAPIService(o, facts.At))
+			}
 		}
 	}
+	if len(failures) > 0 {
+		f.worked = later(f.worked, slices.MinFunc(failures, time.Time.Compare))
+	}
+}
+
+// backendStartTime is how long the pods of a new aggregated API may need to serve it.
+const backendStartTime = 5 * time.Minute
+
+// judgeAPIService returns since when an APIService has failed. It blames one that has had time, and has never been available.
+func (f *finder) judgeAPIService(o recreate.Object, now time.Time) (failsSince time.Time) {
+	created, failsSince := timeOf(o.Body, "metadata", "creationTimestamp"), timeOf(o.Body, "status", "conditions", "type=Available", "lastTransitionTime")
+	startTime := backendStartTime
+	if len(f.backends) == 0 {
+		startTime = effectTime
+	}
+	f.rejects[o.ID()] = failsSince.Sub(created) <= effectTime && now.Sub(created) > startTime
+	return failsSince
 }
 
 // addService adds a Service, and the workloads that it selects or has selected.
@@ -186,6 +215,7 @@ func (f *finder) addService(namespace, name string) {
 	for _, kind := range []string{"DaemonSet", "Deployment", "StatefulSet"} {
 		for _, w := range f.versions(collection("apps", kind, namespace)) {
 			if slices.ContainsFunc(f.versions(r), func(service recreate.Object) bool { return selects(service, w) }) {
+				f.backends[w.ID()] = true
 				f.addWorkload(w.Ref)
 			}
 		}

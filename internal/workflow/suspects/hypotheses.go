@@ -2,25 +2,27 @@ package suspects
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
-// hypothesis is a set of changes that one command has made, newest first.
+// hypothesis is a set of changes that one command has made, newest first. Without any, it is that a restart is enough.
 type hypothesis struct {
 	changes []changes.Change
 	// workloads depend on the changed objects.
 	workloads []worklist.Ref
 	// isBlamed is true if an error points at one of the changes.
 	isBlamed bool
+	// needsPerson is true if the undo would weaken admission control, or bring back a credential that was replaced.
+	needsPerson bool
 }
 
 func (h hypothesis) has(c changes.Change) bool {
@@ -30,6 +32,9 @@ func (h hypothesis) has(c changes.Change) bool {
 // text describes the undo. It also tells the hypotheses apart. It does not have the IDs of deletions, because the
 // rollback of their undo deletes the objects again.
 func (h hypothesis) text() i18n.Text {
+	if len(h.changes) == 0 {
+		return i18n.Textf("restart %s", h.workloads[0].String())
+	}
 	if !slices.ContainsFunc(h.changes, func(c changes.Change) bool { return c.Action != changes.Deleted }) {
 		first := slices.MinFunc(h.changes, func(a, b changes.Change) int { return cmp.Compare(a.Object.String(), b.Object.String()) })
 		if len(h.changes) == 1 {
@@ -47,13 +52,9 @@ func (h hypothesis) text() i18n.Text {
 // hypotheses groups the changes to the dependencies by command. Those that an error points at come first, and
 // otherwise the newest. list is newest first. If asOne is true, all of them are known to be at fault.
 func (f *finder) hypotheses(list []changes.Change, asOne bool) (all []hypothesis) {
-	index, deleted := map[string]int{}, map[worklist.Need]bool{}
-	for _, c := range list {
+	index := map[string]int{}
+	for _, c := range f.candidates(list) {
 		id := c.Object.ID()
-		isEarlierDeletion := c.Action == changes.Deleted && deleted[id]
-		if deleted[id] = deleted[id] || c.Action == changes.Deleted; isEarlierDeletion || !f.canBreak(c) {
-			continue
-		}
 		key := cmp.Or(c.Command, c.ID)
 		if asOne {
 			key = ""
@@ -64,6 +65,7 @@ func (f *finder) hypotheses(list []changes.Change, asOne bool) (all []hypothesis
 		h := &all[index[key]]
 		h.changes, h.workloads = append(h.changes, c), append(h.workloads, f.users[id]...)
 		h.isBlamed = h.isBlamed || f.rejects[id] || f.isInErrors(c)
+		h.needsPerson = h.needsPerson || f.isSensitive(c)
 	}
 	for i := range all {
 		f.addDeletedAlong(&all[i], list)
@@ -73,12 +75,43 @@ func (f *finder) hypotheses(list []changes.Change, asOne bool) (all []hypothesis
 	return all
 }
 
+// candidates returns the changes that can have broken the link, and only the last deletion of an object. An edit that was
+// made again keeps its first ID, because the rollback of a trial looks like that: it restores the field's owner.
+func (f *finder) candidates(list []changes.Change) (all []changes.Change) {
+	deleted := map[worklist.Need]bool{}
+	for _, c := range list {
+		id := c.Object.ID()
+		isEarlierDeletion := c.Action == changes.Deleted && deleted[id]
+		if deleted[id] = deleted[id] || c.Action == changes.Deleted; isEarlierDeletion || !f.canBreak(c) {
+			continue
+		}
+		if i := slices.IndexFunc(all, func(later changes.Change) bool { return isSameEdit(later, c) }); i >= 0 {
+			c.At, all = all[i].At, slices.Delete(all, i, i+1)
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+func isSameEdit(a, b changes.Change) bool {
+	isShown := len(a.Fields) > 0 && !slices.ContainsFunc(a.Fields, func(f changes.Field) bool { return f.Secret })
+	return isShown && a.Object.ID() == b.Object.ID() && reflect.DeepEqual(a.Fields, b.Fields)
+}
+
+// isSensitive reports whether a change may have tightened admission control or replaced a credential.
+func (f *finder) isSensitive(c changes.Change) bool {
+	if c.Action == changes.Deleted {
+		return c.Object.Is("/Secret") && c.Object.Version != "" && len(f.list(c.Object)) > 0
+	}
+	return c.Object.IsAdmission() || c.Object.Is("/Secret", "/Namespace")
+}
+
 // canBreak reports whether a change can have broken the link. The creation of a dependency cannot, and neither can
-// its labels and annotations, or a restart.
+// its labels and annotations, a restart, or a change with which the link has worked.
 func (d *dependencies) canBreak(c changes.Change) bool {
 	_, isNeeded := d.users[c.Object.ID()]
 	switch {
-	case !isNeeded || c.IsBySalvor():
+	case !isNeeded || c.IsBySalvor() || d.hasWorkedWith(c):
 		return false
 	case d.rejects[c.Object.ID()]:
 		return c.Action == changes.Changed || c.Action == changes.Created && !c.Object.HoldsData()
@@ -124,35 +157,8 @@ func (f *finder) skipsAny(a, b changes.Change) bool {
 	})
 }
 
-// provenAfter is how long a pod must have been ready with a change to speak for it.
-const provenAfter = time.Hour
-
-// isLikely reports whether a hypothesis is worth an undo. Without an error that points at it, the link must not have
-// worked with it. Otherwise the restart that follows the undo could cure the link, and a good change would stay undone.
-func (f *finder) isLikely(h hypothesis, worksElsewhere bool, now time.Time) bool {
-	return h.isBlamed || !worksElsewhere && !slices.ContainsFunc(h.workloads, func(w worklist.Ref) bool {
-		return f.hasReadyPod(w, h.changes[0].At, now.Add(-provenAfter))
-	})
-}
-
-// hasReadyPod reports whether a pod of a workload was started after one time, and has been ready since before another.
-func (f *finder) hasReadyPod(workload worklist.Ref, startedAfter, readyBefore time.Time) bool {
-	if !startedAfter.Before(readyBefore) {
-		return false
-	}
-	for _, w := range f.list(workload) {
-		for _, pod := range f.list(collection("", "Pod", w.Namespace)) {
-			ready := edit.Get(pod.Body, "status", "conditions", "type=Ready")
-			if hasLabels(pod.Body, edit.Map(w.Body, "spec", "selector", "matchLabels")) && timeOf(pod.Body, "status", "startTime").After(startedAfter) &&
-				edit.Text(ready, "status") == "True" && timeOf(ready, "lastTransitionTime").Before(readyBefore) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// isInErrors reports whether an error has a word that a change has added, or the name of what it has deleted.
+// isInErrors reports whether an error has a word that a change has added, the name of what it has deleted, or a
+// permission that it has taken away.
 func (d *dependencies) isInErrors(c changes.Change) bool {
 	var added, removed []string
 	if c.Action == changes.Deleted {
@@ -167,6 +173,12 @@ func (d *dependencies) isInErrors(c changes.Change) bool {
 				removed = append(removed, words(l.Text)...)
 			}
 		}
+	}
+	if c.Object.Group == rbacGroup && c.Action == changes.Changed {
+		added, removed = removed, added
+	}
+	if c.Action == changes.Changed { // any error may name the object itself
+		removed = append(removed, c.Object.Name, c.Object.Namespace)
 	}
 	const shortest = 4
 	inErrors := words(strings.Join(d.errors, " "))

@@ -77,13 +77,20 @@ func (q Question) search(ctx context.Context, fleet *rpc.Fleet, api *rpc.Host, f
 		return Result{}, f.err
 	}
 	var chosen hypothesis
+	needsPerson := func(h hypothesis) bool { return h.needsPerson }
 	if q.MayUndo {
-		if chosen, r.Preview, err = q.firstToTry(ctx, fleet, l.Changes, likely); err != nil {
+		safe := slices.DeleteFunc(slices.Clone(likely), needsPerson)
+		if chosen, r.Preview, err = q.firstToTry(ctx, fleet, l.Changes, safe); err != nil {
 			return Result{}, err
 		}
 	}
-	if len(chosen.changes) > 0 {
+	if len(r.Preview.Objects) > 0 {
 		r.Undo = chosen.text()
+	} else if i := slices.IndexFunc(likely, needsPerson); i >= 0 && q.MayUndo {
+		chosen = likely[i]
+		for _, c := range chosen.changes {
+			r.ByHand = append(r.ByHand, c.ID)
+		}
 	}
 	shown := slices.Clone(chosen.changes)
 	for _, h := range all {
@@ -93,12 +100,12 @@ func (q Question) search(ctx context.Context, fleet *rpc.Fleet, api *rpc.Host, f
 		r.Changes = append(r.Changes, c.Outline())
 	}
 	lacksContent := slices.ContainsFunc(shown, func(c changes.Change) bool { return !c.Unknown.IsZero() })
-	r.mayLackSome = q.MayUndo && (lacksContent || q.Thorough && r.Undo.IsZero() && len(l.Gaps(time.Now())) > 0)
+	r.mayLackSome = q.MayUndo && (lacksContent || q.Thorough && r.Undo.IsZero() && len(r.ByHand) == 0 && len(l.Gaps(time.Now())) > 0)
 	return r, nil
 }
 
 const (
-	// maxSingles is how many hypotheses are tried by themselves. Each that fails takes minutes.
+	// maxSingles is how many hypotheses are tried by themselves.
 	maxSingles = 3
 	// maxDryRuns limits the hypotheses that are examined.
 	maxDryRuns = 10
@@ -109,6 +116,11 @@ const (
 // firstToTry returns the first hypothesis that has not been tried, and whose undo would change something. The last
 // resort is the undo of those that have failed by themselves, all at once.
 func (q Question) firstToTry(ctx context.Context, fleet *rpc.Fleet, list []changes.Change, all []hypothesis) (hypothesis, undo.Preview, error) {
+	if h, isDue := q.plainRestart(all); isDue {
+		if p, helps, err := q.dryRun(ctx, fleet, list, h); helps || err != nil {
+			return h, p, err
+		}
+	}
 	var failed []hypothesis
 	for _, h := range all[:min(len(all), maxDryRuns)] {
 		if q.hasTried(h) {
@@ -125,6 +137,17 @@ func (q Question) firstToTry(ctx context.Context, fleet *rpc.Fleet, list []chang
 		}
 	}
 	return hypothesis{}, undo.Preview{}, nil
+}
+
+// plainRestart returns the restart that would come with the first undo, if no error says that it is not enough.
+// That is only worth it for a link whose trials take seconds.
+func (q Question) plainRestart(all []hypothesis) (h hypothesis, isDue bool) {
+	hasPods := slices.ContainsFunc(q.Facts.Hosts, func(h cluster.HostFacts) bool { return h.Node.Objects.Value.Workloads.Value.HasAddOn(q.Link.Name) })
+	if len(all) == 0 || all[0].isBlamed || len(all[0].workloads) == 0 || !hasPods || !q.Link.Name.RecoversQuickly() {
+		return h, false
+	}
+	h.workloads = all[0].workloads
+	return h, !q.hasTried(h) && !q.hasTried(all[0])
 }
 
 // Tried returns the entries of cluster.Inquiry.Tried for repairs that have not helped. An undo is the last step
@@ -146,7 +169,7 @@ func (q Question) hasTried(h hypothesis) bool {
 
 // dryRun reports whether the undo of a hypothesis would write any of its objects.
 func (q Question) dryRun(ctx context.Context, fleet *rpc.Fleet, list []changes.Change, h hypothesis) (undo.Preview, bool, error) {
-	r := undo.Request{History: list, Chosen: map[string]bool{}, Overwrite: true, Restart: true, AlsoStale: h.workloads, Case: q.Case}
+	r := undo.Request{History: list, Chosen: map[string]bool{}, Overwrite: true, Restart: true, OnlyRestart: len(h.changes) == 0, AlsoStale: h.workloads, Case: q.Case}
 	for _, c := range h.changes {
 		if c.UntrustedSigner == "" { // the run may be unattended
 			r.Chosen[c.ID] = true
@@ -154,7 +177,7 @@ func (q Question) dryRun(ctx context.Context, fleet *rpc.Fleet, list []changes.C
 	}
 	p, err := undo.DryRun(ctx, fleet, r)
 	isOwn := func(o undo.Outcome) bool {
-		return slices.ContainsFunc(h.changes, func(c changes.Change) bool { return c.Object.ID() == o.Object.ID() })
+		return len(h.changes) == 0 || slices.ContainsFunc(h.changes, func(c changes.Change) bool { return c.Object.ID() == o.Object.ID() })
 	}
 	p.Skipped = slices.DeleteFunc(p.Skipped, func(o undo.Outcome) bool { return !isOwn(o) }) // a restart only saves time
 	return p, slices.ContainsFunc(p.Objects, isOwn), err

@@ -19,7 +19,7 @@ import (
 // that is skipped would move healthy pods to the bad values.
 func (p *planner) tryWithRestarts(ctx context.Context) (Preview, error) {
 	first := *p
-	if err := first.try(ctx); err != nil || len(first.Objects) == 0 {
+	if err := first.try(ctx); err != nil || len(first.Objects) == 0 && !p.OnlyRestart {
 		return first.Preview, err
 	}
 	err := p.findStale(ctx, first.Preview)

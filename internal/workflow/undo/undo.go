@@ -33,6 +33,8 @@ type Request struct {
 	Wait time.Duration
 	// AlsoStale are workloads that count as stale whatever they read, if anything is undone.
 	AlsoStale []worklist.Ref
+	// OnlyRestart restarts AlsoStale although no change is chosen.
+	OnlyRestart bool
 	// Case is the name of the case that would make the writes.
 	Case string
 }

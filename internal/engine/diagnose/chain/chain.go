@@ -61,6 +61,8 @@ type Link struct {
 	Error string `json:"error,omitempty"`
 	// Pending is true if the next seconds may show that the link works, or why it does not.
 	Pending bool `json:"pending,omitempty"`
+	// Steady is true if it is pending only because a single request can get lost. Nothing is starting.
+	Steady bool `json:"-"`
 	// Obstacle is what stands between the host and the endpoint, if that was observed.
 	Obstacle Obstacle `json:"obstacle,omitzero"`
 }
@@ -84,6 +86,16 @@ func (n Node) Broken() (Link, bool) {
 // Works reports whether all links were seen to work.
 func (n Node) Works() bool {
 	return !slices.ContainsFunc(n.Links, func(l Link) bool { return !l.State.Passed() })
+}
+
+// Working returns the links that were seen to work.
+func (n Node) Working() (names []cluster.LinkName) {
+	for _, l := range n.Links {
+		if l.State.Passed() {
+			names = append(names, l.Name)
+		}
+	}
+	return names
 }
 
 // ControlPlane returns the node without the links for pods.

@@ -41,3 +41,14 @@ func TestLeasesAreJudgedByTheHoldersClock(t *testing.T) {
 
 // working is the result of a check that has passed.
 var working = chain.Of(stories.HealthyControlPlane().WithPrograms().Facts)[0].Links[0].State
+
+func TestALongLeaseTakesLongerToPassOn(t *testing.T) {
+	for age, want := range map[time.Duration]chain.LinkState{150: working, 400: chain.Broken} {
+		w := stories.HealthyControlPlane().WithPrograms()
+		objects := w.Objects("m1")
+		objects.Leases.Value[1].Renewed, objects.Leases.Value[1].Seconds = objects.LeasesAt.Add(-age*time.Second), 137
+		if links := chain.OfHost(w.Facts.Config, w.Facts.Hosts[0]).Links; links[len(links)-1].State != want {
+			t.Errorf("a lease of %d s: got %+v, want %s", age, links, want)
+		}
+	}
+}

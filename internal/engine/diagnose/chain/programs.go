@@ -87,10 +87,10 @@ func MayRenameLease(arg string) bool {
 
 // LeaseState judges a leader's lease as a host has seen it. It is Unknown while another instance may still take over.
 func LeaseState(facts cluster.HostFacts, l cluster.LeaseState, all []cluster.HostFacts) verdict.Outcome {
-	h, age := host{HostFacts: facts}, LeaseAge(facts.Node.Objects.Value, l, all)
+	h, age := host{HostFacts: facts}, LeaseAge(facts.Node.Objects.Value, l, all)-ExtraLeaseTime(l)
 	elects := !slices.Contains(h.Node.Kubernetes.Value.Running.Value[l.Name].Command, NoElection)
 	own, api := programNamed(facts, l.Name), h.program(cluster.LinkAPIServer)
-	hadTime := own.Running() && api.Running() && min(h.uptime(own), h.uptime(api)) > TakeoverTime
+	hadTime := own.Running() && api.Running() && min(h.uptime(own), h.uptime(api)) > TakeoverTime+ExtraLeaseTime(l)
 	switch {
 	case !elects || l.Renewed.IsZero() || age <= TakeoverTime:
 		return verdict.Passed
@@ -98,6 +98,11 @@ func LeaseState(facts cluster.HostFacts, l cluster.LeaseState, all []cluster.Hos
 		return verdict.Failed
 	}
 	return verdict.Unknown
+}
+
+// ExtraLeaseTime returns how much longer than by default the takeover of a lease can last.
+func ExtraLeaseTime(l cluster.LeaseState) time.Duration {
+	return max(0, 2*time.Duration(l.Seconds)*time.Second-TakeoverTime)
 }
 
 // LeaseAge returns the age of a lease in seen. Clocks may differ, so it prefers what the holder's own host saw.

@@ -3,6 +3,9 @@ package chain
 import (
 	"cmp"
 	"slices"
+	"strings"
+	"syscall"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -124,11 +127,32 @@ func (h host) nodeNetwork(node string, hosts []cluster.HostFacts, sandboxes []cl
 	}
 	i := slices.IndexFunc(sandboxes, func(f cluster.SandboxFailure) bool { return f.Node == node })
 	if i < 0 {
-		return h.workingForPods()
+		return h.reachedByOthers(node, hosts)
 	}
 	l := Link{State: Broken, Why: i18n.Textf("pods get no sandbox: %s", sandboxes[i].Error), Error: sandboxes[i].Error}
 	if !sandboxes[i].Persists() {
-		l.State, l.Pending = Unknown, true
+		l.State = Unknown
+	}
+	l.Pending = l.State == Unknown || strings.Contains(l.Error, syscall.ENOSPC.Error()) // space may have been freed since
+	return l
+}
+
+// reachedByOthers judges a node's pod network by the connections of other nodes to its pods. One that succeeds is enough.
+func (h host) reachedByOthers(node string, hosts []cluster.HostFacts) Link {
+	l := h.workingForPods()
+	for _, from := range hosts {
+		w := from.Node.Objects.Value.Workloads.Value
+		i := slices.IndexFunc(w.OtherPods, func(r cluster.NodeRequest) bool { return r.Node == node })
+		if i < 0 || !isReady(from, node) {
+			continue
+		}
+		r := w.OtherPods[i]
+		if r.Succeeded() || slices.ContainsFunc(w.DNSPods.Value, func(dns cluster.NodeRequest) bool { return dns.Node == node && dns.Succeeded() }) {
+			return h.workingForPods()
+		}
+		if w.HasPods { // a node without pods need not have routes to any
+			l = Link{State: Broken, Unforwarded: true, Why: i18n.Textf("%s reaches none of its ready pods (%s: %s)", from.Name, r.Address, r.Error)}
+		}
 	}
 	return l
 }
@@ -172,6 +196,9 @@ func (h host) services() Link {
 	if r := h.workloads().Value.ServiceIP; r.Error != "" {
 		l := h.brokenForPods(i18n.Textf("Services cannot be reached (%s: %s)", r.Address, r.Error))
 		l.Error, l.NeedsAPI = r.Address+": "+r.Error, true
+		if logscan.MissingName(r.Error) != "" { // the proxy has delivered the connection
+			return l
+		}
 		return h.withAddOn(l, cluster.LinkServices, cluster.LinkPodNetwork) // some network plugins replace the proxy
 	}
 	return h.serviceProxy()
@@ -208,8 +235,18 @@ func (h host) dns() Link {
 	l := h.withAddOn(h.brokenForPods(why), cluster.LinkDNS)
 	l.Error = w.DNS.Address + ": " + w.DNS.Error
 	// Without a word from its pods, they may only be starting, or short of CPU.
-	l.Pending = l.Pod == "" && w.DNSService != ""
+	l.Pending, l.Steady = l.Pod == "" && w.DNSService != "", !h.mayBeStartingDNS()
 	return h.unlessFiltered(l)
+}
+
+// mayBeStartingDNS reports whether a DNS pod is starting, or the API may not show that yet.
+func (h host) mayBeStartingDNS() bool {
+	const statusTime = time.Minute // after a boot, a kubelet needs that long to restart its pods and report them
+	return slices.ContainsFunc(append([]cluster.HostFacts{h.HostFacts}, h.all...), func(f cluster.HostFacts) bool {
+		seen := host{HostFacts: f}
+		return seen.uptime(seen.program(cluster.LinkKubelet)) < statusTime ||
+			slices.ContainsFunc(seen.workloads().Value.AddOns, func(p cluster.AddOnPod) bool { return p.Link == cluster.LinkDNS && p.Starting })
+	})
 }
 
 func wrongDNS(given cluster.NodeRequest, service, working string) i18n.Text {
@@ -237,7 +274,7 @@ func unlistedNodes(f cluster.Facts) (nodes []Node) {
 			if seen[n.Name] || !n.Ready {
 				continue
 			}
-			if l, fails := unlistedLink(h, n.Name); fails {
+			if l, fails := unlistedLink(h, f.Hosts, n.Name); fails {
 				nodes, seen[n.Name] = append(nodes, Node{Host: n.Name, Links: []Link{l}, Unlisted: true}), true
 			}
 		}
@@ -246,8 +283,8 @@ func unlistedNodes(f cluster.Facts) (nodes []Node) {
 }
 
 // unlistedLink returns the first link of another node that a host has seen to fail.
-func unlistedLink(h cluster.HostFacts, node string) (Link, bool) {
-	w, hosts := h.Node.Objects.Value.Workloads.Value, []cluster.HostFacts{h}
+func unlistedLink(h cluster.HostFacts, hosts []cluster.HostFacts, node string) (Link, bool) {
+	w := h.Node.Objects.Value.Workloads.Value
 	if l := (host{HostFacts: h}).nodeNetwork(node, hosts, w.Sandboxes); l.State == Broken || l.Pending {
 		l.Name = cluster.LinkPodNetwork
 		return l, true

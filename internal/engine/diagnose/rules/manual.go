@@ -112,10 +112,28 @@ func observedStep(v view.Cluster, f Finding, h cluster.HostFacts) (Manual, bool)
 	case UpgradeHalfDone:
 		host, command := upgrade.Continuation(v.Facts)
 		return Manual{Host: host, Command: command}, command != ""
+	case AggregatedAPIDown:
+		return deleteAPIServices(v)
 	case DiskFull, NodeDiskFull:
 		return freeSpace(h, param(f, "path")), true
 	case EtcdBadFlag, MemberNameUnknown, QuotaFullOfData, EtcdDowngrade, StartDeletes, DataNotMounted:
 		return editSettings(v.Member(f.Subject).Config)
+	}
+	return Manual{}, false
+}
+
+// deleteAPIServices returns the command that saves and deletes the unavailable APIServices, if they are known.
+func deleteAPIServices(v view.Cluster) (Manual, bool) {
+	for _, o := range objectsByHost(v) {
+		var names string
+		for _, unavailable := range o.Unavailable.Value.First {
+			name, _, _ := strings.Cut(unavailable, ":")
+			names += " " + cmdline.QuoteShell(name)
+		}
+		if names != "" {
+			return Manual{Command: "kubectl get apiservice" + names + " -o yaml >>apiservices.yaml && kubectl delete apiservice" + names,
+				Advice: i18n.Textf("If its pods are only restarting, wait for them. If they are gone for good, the command below saves and deletes the APIService.")}, true
+		}
 	}
 	return Manual{}, false
 }
@@ -131,7 +149,7 @@ func editSettings(m cluster.Member) (Manual, bool) {
 	return Manual{Command: "vi " + cluster.OwnCommand}, m.Run.Process != nil
 }
 
-// freeSpace names what fills the file system of a path. Its command deletes nothing but disposable, empty files.
+// freeSpace names what fills the file system of a path. Its command deletes nothing but disposable, empty files, or runc's log.
 func freeSpace(h cluster.HostFacts, path string) Manual {
 	var u cluster.DiskUsage
 	for _, x := range h.Node.Usage {
@@ -154,6 +172,9 @@ func freeSpace(h cluster.HostFacts, path string) Manual {
 	}
 	largest, list := cmdline.QuoteShell(u.Dirs[0].Path), strings.Join(dirs, "; ")
 	switch {
+	case !u.Inodes && containerState.MatchString(u.Dirs[0].Path):
+		return Manual{h.Name, "truncate -c -s 0 " + cmdline.QuoteShell(u.Dirs[0].Path+"/log.json"),
+			i18n.Textf("Free space on %s. The most is used in %s. The command below empties the log that the runtime keeps there.", h.Name, list)}
 	case !u.Inodes:
 		return Manual{h.Name, "du -xah " + largest + " | sort -h | tail", i18n.Textf("Free space on %s. Apart from etcd's data, the most is used in %s.", h.Name, list)}
 	case u.Dirs[0].EmptyFiles && disposable.MatchString(u.Dirs[0].Path+"/"):
@@ -165,6 +186,9 @@ func freeSpace(h cluster.HostFacts, path string) Manual {
 // disposable matches the directories in which an empty file means nothing: temporary files, logs, and
 // the termination messages of containers. /tmp and /var/log themselves have other programs' lock files.
 var disposable = regexp.MustCompile(`^(/var)?/(tmp|log)/.|/pods/[0-9a-f-]+/containers/[^/]+/$`)
+
+// containerState matches the directory of one container's runtime state, in which only runc's log grows.
+var containerState = regexp.MustCompile(`/io\.containerd\.runtime\.v2\.task/[^/]+/[^/]+$`)
 
 // hostCommands returns the commands to run on a finding's host. They can use the names in its rule's params.
 func hostCommands() map[Code]string {

@@ -148,7 +148,8 @@ func (h localHost) fileSystem(role, path string, table []proc.Mount) (cluster.Fi
 func (h localHost) fileSystems() []cluster.Known[cluster.FileSystem] {
 	type one struct{ role, path string }
 	l := h.layout()
-	all := []one{{"root", "/"}, {"kubelet", l.KubeletDir}, {"runtime", l.RuntimeDir}, {"logs", "/var/log"}, {"kubernetes", l.ConfigDir}}
+	all := []one{{"root", "/"}, {"kubelet", l.KubeletDir}, {"runtime", l.RuntimeDir}, {"logs", "/var/log"}, {"kubernetes", l.ConfigDir},
+		{"runtime-state", "/run/containerd"}}
 	for _, c := range h.members() {
 		all = append(all, one{"etcd-data", c.DataDir})
 		if c.WALDir != "" {

@@ -323,7 +323,7 @@ func leases(ctx context.Context, c *client.Client) ([]cluster.LeaseState, error)
 			return out, err
 		}
 		if ok {
-			out = append(out, cluster.LeaseState{Name: name, Holder: l.Holder, Renewed: l.Renewed.UTC()})
+			out = append(out, cluster.LeaseState{Name: name, Holder: l.Holder, Renewed: l.Renewed.UTC(), Seconds: l.Seconds})
 		}
 	}
 	return out, nil

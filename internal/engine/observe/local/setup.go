@@ -10,7 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
-	"github.com/salvor-project/salvor/internal/host/firewall"
 	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/repair/remedy"
@@ -42,6 +41,7 @@ func (h localHost) observeSetup(ctx context.Context) (cluster.SetupFacts, error)
 	}
 	record, err := host.Load()
 	s.Recorded, s.Changes = cluster.From(record.Updated, err), host.Changes(ctx, record, s.Programs)
+	s.Worked = host.LastWorked()
 	return s, nil
 }
 
@@ -105,21 +105,9 @@ func (h localHost) investigate(ctx context.Context, f cluster.HostFacts) cluster
 	}
 	if !link.Obstacle.Firewall { // no file of the node's programs is at fault
 		s.Remedy, _ = remedy.Propose(ctx, h.setup(), t)
-		s.Remedy = withForwardPolicy(ctx, h.withStuckControllers(ctx, s.Remedy, s.Programs), link)
+		s.Remedy = h.withStuckControllers(ctx, s.Remedy, s.Programs)
 	}
 	return *s
-}
-
-// withForwardPolicy adds advice to a remedy without steps, if the firewall may be what drops the packets of pods.
-func withForwardPolicy(ctx context.Context, r cluster.Remedy, l chain.Link) cluster.Remedy {
-	if !l.Unforwarded || len(r.Steps) > 0 {
-		return r
-	}
-	if tool := firewall.DropsForwarded(ctx); tool != "" {
-		r.ManualCommand, r.Manual = tool+" -P FORWARD ACCEPT", []i18n.Text{i18n.Textf(
-			"The policy of the FORWARD chain is DROP, as Docker and some firewalls set it. Accept the pods' packets on every node, also in the rules that are loaded at boot.")}
-	}
-	return r
 }
 
 // lostNodeName returns the name in the kubelet's certificate if the kubelet uses another, unless the API has only a Node
@@ -166,7 +154,7 @@ func (h localHost) neededCAs(f cluster.HostFacts) (names []string) {
 
 func leaseIsStale(o cluster.APIObjects, name string) bool {
 	return slices.ContainsFunc(o.Leases.Value, func(l cluster.LeaseState) bool {
-		return l.Name == name && !l.Renewed.IsZero() && o.LeasesAt.Sub(l.Renewed) > chain.TakeoverTime
+		return l.Name == name && !l.Renewed.IsZero() && o.LeasesAt.Sub(l.Renewed) > chain.TakeoverTime+chain.ExtraLeaseTime(l)
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/observe/workloads"
 	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/host/firewall"
 	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/kube/client"
@@ -25,6 +26,12 @@ func (h localHost) observeWorkloads(ctx context.Context, c *client.Client, isAdm
 	w, err := workloads.Node{Name: h.nodeName(), API: c, IsAdmin: isAdmin, DNS: settings.DNS, Domain: settings.Domain, DNSIsUnknown: h.combined() != nil,
 		KubeletLog: func(ctx context.Context) ([]byte, error) { return node.CurrentLog(ctx, n.Unit(), workloads.LogWindow) }}.Observe(ctx)
 	h.describeNetwork(ctx, &w)
+	switch {
+	case w.FromPods.Error != "":
+		w.DropsByPolicy = firewall.DropsForwarded(ctx, "iptables", "iptables-legacy", "iptables-nft")
+	case !isAdmin && w.UsesPodNetwork: // only other hosts learn whether it matters, and a tool that is not in use would load its modules
+		w.DropsByPolicy = firewall.DropsForwarded(ctx, "iptables")
+	}
 	return w, err
 }
 

@@ -32,17 +32,20 @@ type addOn struct {
 }
 
 // linkOf tells from what a DaemonSet's pod does to its node which link it provides, if any. A network plugin writes to the
-// CNI directories, and a Service proxy only to the packet filter.
+// CNI directories, and a Service proxy only to the packet filter. So does a node-local DNS cache, which provides neither.
 func linkOf(spec corev1.PodSpec) cluster.LinkName {
 	mounts := func(part string) bool {
 		return slices.ContainsFunc(spec.Volumes, func(v corev1.Volume) bool { return v.HostPath != nil && strings.Contains(v.HostPath.Path, part) })
 	}
+	cachesDNS := slices.ContainsFunc(spec.Containers, func(c corev1.Container) bool {
+		return slices.ContainsFunc(c.Ports, func(p corev1.ContainerPort) bool { return p.ContainerPort == dnsPort })
+	})
 	switch {
 	case !spec.HostNetwork || spec.PriorityClassName != "system-node-critical" && spec.PriorityClassName != "system-cluster-critical":
 		return ""
 	case mounts("/cni"):
 		return cluster.LinkPodNetwork
-	case mounts("xtables.lock"):
+	case mounts("xtables.lock") && !cachesDNS:
 		return cluster.LinkServices
 	}
 	return ""
@@ -80,6 +83,7 @@ func (n Node) suspects(ctx context.Context, w cluster.Workloads, own []corev1.Po
 	if dnsFails := w.DNS.Error != "" || w.DNSPods.OK && len(w.DNSPods.Value) == 0; dnsFails && len(dns.Spec.Selector) > 0 {
 		pods, _ := n.API.SelectedPods(ctx, dns.Namespace, labels.FormatLabels(dns.Spec.Selector)) // the request has failed without them too
 		pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return p.DeletionTimestamp != nil })
+		slices.SortStableFunc(pods, func(a, b corev1.Pod) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
 		for _, p := range pods[:min(len(pods), 2)] {
 			all = append(all, addOn{cluster.LinkDNS, p})
 		}
@@ -113,7 +117,22 @@ func (n Node) explain(ctx context.Context, all []addOn) []cluster.AddOnPod {
 		if why == "" && previous { // it has exited again, and the kubelet has removed the earlier run
 			why = lastError(false)
 		}
-		return cluster.AddOnPod{Link: a.link, Pod: nameOf(&a.pod), Node: a.pod.Spec.NodeName, Failure: failure, Error: why}
+		return cluster.AddOnPod{Link: a.link, Pod: nameOf(&a.pod), Node: a.pod.Spec.NodeName, Failure: failure, Error: why,
+			Starting: failure == "" && isStarting(&a.pod, time.Now())}
+	})
+}
+
+// isStarting reports whether a pod's containers are being created, or one has not run long enough to be probed.
+func isStarting(p *corev1.Pod, now time.Time) bool {
+	const moment = 5 * time.Second
+	var delay int32
+	for _, c := range p.Spec.Containers {
+		for _, probe := range []*corev1.Probe{c.StartupProbe, c.ReadinessProbe} {
+			delay = max(delay, cmp.Or(probe, &corev1.Probe{}).InitialDelaySeconds)
+		}
+	}
+	return p.Status.Phase == corev1.PodPending || slices.ContainsFunc(p.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
+		return c.State.Running != nil && !isEarlyCrash(c.LastTerminationState.Terminated) && now.Sub(c.State.Running.StartedAt.Time) < moment+time.Duration(delay)*time.Second
 	})
 }
 

@@ -72,3 +72,12 @@ func TestStartingIsNoFailure(t *testing.T) {
 		}
 	}
 }
+
+func TestANodeLocalDNSCacheIsNoServiceProxy(t *testing.T) {
+	spec := corev1.PodSpec{PriorityClassName: "system-node-critical", HostNetwork: true,
+		Volumes:    []corev1.Volume{{VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/run/xtables.lock"}}}},
+		Containers: []corev1.Container{{Ports: []corev1.ContainerPort{{ContainerPort: 53}}}}}
+	if got := linkOf(spec); got != "" {
+		t.Errorf("got the link %q, want none", got)
+	}
+}

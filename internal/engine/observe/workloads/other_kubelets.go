@@ -17,10 +17,15 @@ const (
 	kubeletTimeout = 400 * time.Millisecond
 )
 
-// otherDNS queries the servers that other kubelets give to their pods, if those differ from this node's.
-func (n Node) otherDNS(ctx context.Context) []cluster.NodeRequest {
+// otherNodes returns the nodes that are sampled.
+func (n Node) otherNodes(ctx context.Context) []string {
 	names, _ := n.API.FirstNodes(ctx, maxKubelets) // the node's own requests show whether the API works
-	return slices.DeleteFunc(wait.Parallel(slices.DeleteFunc(names, func(name string) bool { return name == n.Name }), func(name string) cluster.NodeRequest {
+	return slices.DeleteFunc(names, func(name string) bool { return name == n.Name })
+}
+
+// otherDNS queries the servers that other kubelets give to their pods, if those differ from this node's.
+func (n Node) otherDNS(ctx context.Context, nodes []string) []cluster.NodeRequest {
+	return slices.DeleteFunc(wait.Parallel(nodes, func(name string) cluster.NodeRequest {
 		limited, cancel := context.WithTimeout(ctx, kubeletTimeout)
 		defer cancel()
 		server, _ := n.API.ClusterDNS(limited, name) // the other links show a kubelet that does not respond

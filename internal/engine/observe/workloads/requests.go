@@ -3,6 +3,7 @@ package workloads
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"net"
 	"strconv"
@@ -65,6 +66,35 @@ func connect(ctx context.Context, address string) error {
 	return conn.Close()
 }
 
+// reachPod connects to a pod. A refusal also shows that it was reached.
+func reachPod(ctx context.Context, ip string, port int) cluster.NodeRequest {
+	return tryOften(ctx, ip, anyTry, func(ctx context.Context) error {
+		if err := connect(ctx, net.JoinHostPort(ip, strconv.Itoa(port))); !errors.Is(err, syscall.ECONNREFUSED) {
+			return err
+		}
+		return nil
+	})
+}
+
+// nameMismatch returns the error that pods get if a server's certificate is not for its address, or "".
+func nameMismatch(ctx context.Context, address, ip string) string {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	var mismatch string
+	dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(s tls.ConnectionState) error { //nolint:gosec // nothing is sent
+		if err := s.PeerCertificates[0].VerifyHostname(ip); err != nil {
+			mismatch = err.Error()
+		}
+		return nil
+	}}}
+	conn, err := dialer.DialContext(ctx, "tcp", address)
+	if err != nil {
+		return "" // the API server's own link shows that
+	}
+	_ = conn.Close()
+	return mismatch
+}
+
 // query looks up the Service "kubernetes" at a DNS server. If the cluster's domain is unknown, any response will do.
 func (n Node) query(ctx context.Context, server string, enough int, open dialer) cluster.NodeRequest {
 	name := "kubernetes.default.svc." + strings.TrimSuffix(cmp.Or(n.Domain, "cluster.local"), ".") + "."
@@ -94,13 +124,7 @@ func (n Node) connectToEndpoints(ctx context.Context, s corev1.Service) ([]clust
 		}
 	}
 	return wait.Parallel(ready, func(pod cluster.NodeRequest) cluster.NodeRequest {
-		r := tryOften(ctx, pod.Address, anyTry, func(ctx context.Context) error {
-			err := connect(ctx, net.JoinHostPort(pod.Address, strconv.Itoa(dnsPort)))
-			if errors.Is(err, syscall.ECONNREFUSED) { // the pod was reached
-				return nil
-			}
-			return err
-		})
+		r := reachPod(ctx, pod.Address, dnsPort)
 		r.Node = pod.Node
 		return r
 	}), err

@@ -3,8 +3,12 @@ package workloads
 import (
 	"context"
 	"errors"
+	"net/http"
+	"net/http/httptest"
 	"sync/atomic"
 	"testing"
+
+	"github.com/salvor-project/salvor/internal/host/logscan"
 )
 
 func TestEnoughTriesMustSucceed(t *testing.T) {
@@ -21,6 +25,16 @@ func TestEnoughTriesMustSucceed(t *testing.T) {
 		})
 		if got.Error != c.want || got.Address != "10.96.0.10" {
 			t.Errorf("%d failures, %d successes needed: got %+v, want the error %q", c.failures, c.enough, got, c.want)
+		}
+	}
+}
+
+func TestTheCertificateMustBeForTheServicesAddress(t *testing.T) {
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	defer server.Close()
+	for ip, want := range map[string]string{"127.0.0.1": "", "10.100.0.1": "10.100.0.1"} {
+		if got := nameMismatch(t.Context(), server.Listener.Addr().String(), ip); logscan.MissingName(got) != want {
+			t.Errorf("%s: got %q, want the missing name %q", ip, got, want)
 		}
 	}
 }

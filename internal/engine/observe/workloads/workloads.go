@@ -54,7 +54,9 @@ func (n Node) Observe(ctx context.Context) (w cluster.Workloads, err error) {
 	var otherDNS []cluster.NodeRequest
 	if n.IsAdmin {
 		wg.Go(func() { others = n.otherSandboxFailures(ctx) })
-		wg.Go(func() { otherDNS = n.otherDNS(ctx) })
+		nodes := sync.OnceValue(func() []string { return n.otherNodes(ctx) })
+		wg.Go(func() { otherDNS = n.otherDNS(ctx, nodes()) })
+		wg.Go(func() { w.OtherPods = n.reachOtherPods(ctx, nodes()) })
 		wg.Go(func() { daemons = n.failingDaemons(ctx) })
 	}
 	wg.Wait()
@@ -71,21 +73,25 @@ func (n Node) Observe(ctx context.Context) (w cluster.Workloads, err error) {
 		w.FromPods = n.askFromPods(ctx, w.DNS.Address, applications)
 	}
 	if n.IsAdmin {
-		w.HasPolicies = n.mayBeFiltered(ctx, w, dns)
+		w.HasPolicies = n.mayBeFiltered(ctx, w, dns, own)
 		w.AddOns = n.explain(ctx, slices.Concat(failingAmong(own), daemons, n.suspects(ctx, w, own, dns)))
 	}
 	return w, nil
 }
 
-// mayBeFiltered reports whether a request to DNS has failed, and a network policy could have stopped it.
-func (n Node) mayBeFiltered(ctx context.Context, w cluster.Workloads, dns corev1.Service) bool {
-	failed := slices.ContainsFunc(append([]cluster.NodeRequest{w.DNS, w.FromPods}, w.DNSPods.Value...), func(r cluster.NodeRequest) bool { return r.Error != "" })
-	if !failed || len(w.DNSPods.Value) == 0 {
+// mayBeFiltered reports whether a network policy could stop a request to DNS. The request of another node may have
+// failed although this node's have not.
+func (n Node) mayBeFiltered(ctx context.Context, w cluster.Workloads, dns corev1.Service, own []corev1.Pod) bool {
+	if len(w.DNSPods.Value) == 0 {
 		return false
 	}
-	standard, _ := n.API.HasNetworkPolicy(ctx, dns.Namespace) // without a known policy, the failure counts
-	ofPlugin, _ := n.API.HasPluginPolicy(ctx)
-	return standard || ofPlugin
+	standard, _ := n.API.HasNetworkPolicy(ctx, dns.Namespace) // without a known policy, a failure counts
+	failed := slices.ContainsFunc(append([]cluster.NodeRequest{w.DNS, w.FromPods}, w.DNSPods.Value...), func(r cluster.NodeRequest) bool { return r.Error != "" })
+	if standard || !failed {
+		return standard
+	}
+	ofPlugin, _ := n.API.HasPluginPolicy(ctx, append(namespacesOf(own), dns.Namespace))
+	return ofPlugin
 }
 
 func describePods(own []corev1.Pod, w *cluster.Workloads) {
@@ -110,7 +116,11 @@ func (n Node) connectToService(ctx context.Context) (cluster.NodeRequest, error)
 		return cluster.NodeRequest{}, err
 	}
 	address := net.JoinHostPort(s.Spec.ClusterIP, strconv.Itoa(int(s.Spec.Ports[0].Port)))
-	return tryOften(ctx, address, anyTry, func(ctx context.Context) error { return connect(ctx, address) }), nil
+	r := tryOften(ctx, address, anyTry, func(ctx context.Context) error { return connect(ctx, address) })
+	if r.Succeeded() {
+		r.Error = nameMismatch(ctx, address, s.Spec.ClusterIP)
+	}
+	return r, nil
 }
 
 // dnsService returns the Service that has the kubelet's DNS address, or else the one that a node-local cache

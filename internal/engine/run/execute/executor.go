@@ -32,6 +32,8 @@ func executorOf(a action.Action) (executor, error) {
 		return awaitCertificates{a}, nil
 	case action.AwaitField:
 		return awaitField{a}, nil
+	case action.AwaitLink:
+		return awaitLink{a}, nil
 	case action.AwaitNodes:
 		return awaitNodes{a}, nil
 	case action.AwaitNotReady:

@@ -1,0 +1,69 @@
+package suspects
+
+import (
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/changes"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
+)
+
+// The functions in this file decide whether a link has worked with a change.
+
+const (
+	// effectTime is how long a change can take to affect a link, and rolloutTime how long older pods can hide it.
+	effectTime, rolloutTime = 30 * time.Second, time.Minute
+	// provenAfter is how long a pod must have been ready to speak for a change, if nothing has watched the link.
+	provenAfter = time.Hour
+)
+
+// lastWorked returns when any agent last saw a link work, or the zero time.
+func lastWorked(f cluster.Facts, link cluster.LinkName) (at time.Time) {
+	for _, h := range f.Hosts {
+		at = later(at, h.Node.Setup.Value.Worked[link])
+	}
+	return at
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// hasWorkedWith reports whether a change takes effect without a restart, and the link has worked since.
+func (d *dependencies) hasWorkedWith(c changes.Change) bool {
+	removesBackend := c.Action == changes.Deleted && d.backends[c.Object.ID()]
+	isImmediate := removesBackend || c.Object.Is("/Service", apiServiceKind)
+	return isImmediate && d.worked.Sub(c.At) > effectTime
+}
+
+// isLikely reports whether a hypothesis is worth an undo. Without an error that points at it, no pod must have worked
+// with it. Otherwise the restart that follows the undo could cure the link, and a good change would stay undone.
+// An error outweighs such a pod, because a Service proxy is ready whether or not it works.
+func (f *finder) isLikely(h hypothesis, worksElsewhere bool, now time.Time) bool {
+	readyBefore := later(now.Add(-provenAfter), f.worked.Add(-rolloutTime))
+	return h.isBlamed || !worksElsewhere && !slices.ContainsFunc(h.workloads, func(w worklist.Ref) bool {
+		return f.hasReadyPod(w, h.changes[0].At, readyBefore)
+	})
+}
+
+// hasReadyPod reports whether a pod of a workload was started after one time, and has been ready since before another.
+func (f *finder) hasReadyPod(workload worklist.Ref, startedAfter, readyBefore time.Time) bool {
+	if !startedAfter.Before(readyBefore) {
+		return false
+	}
+	for _, w := range f.list(workload) {
+		for _, pod := range f.list(collection("", "Pod", w.Namespace)) {
+			ready := edit.Get(pod.Body, "status", "conditions", "type=Ready")
+			if hasLabels(pod.Body, edit.Map(w.Body, "spec", "selector", "matchLabels")) && timeOf(pod.Body, "status", "startTime").After(startedAfter) &&
+				edit.Text(ready, "status") == "True" && timeOf(ready, "lastTransitionTime").Before(readyBefore) {
+				return true
+			}
+		}
+	}
+	return false
+}
