@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/canary"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 func canaryService(name string) edit.Ref { return canary.Way{Name: name}.AddService().Object }
@@ -80,6 +81,10 @@ func (r realAPI) canaryPod(name, status string) edit.Ref {
 	at := edit.Ref{Resource: "pods", Namespace: canary.Namespace, Name: name}
 	r.send(http.MethodPost, at.Collection(), `{"metadata":{"name":%q,"labels":{%q:%[1]q}},"spec":{"nodeName":%[3]q,"containers":[{"name":"canary","image":"i"}]}}`, name, canary.Label, r.name)
 	r.send(http.MethodPatch, at.Path()+"/status", `{"status":{%s}}`, status)
+	wait.For(r, "the API server's cache, which a walk reads, to have the status", func() bool {
+		cached, err := r.List(r.Context(), at.Collection()+"?resourceVersion=0&fieldSelector=metadata.name%3D"+name)
+		return err == nil && len(cached) == 1 && edit.Get(cached[0], "metadata", "resourceVersion") == r.get(at, "metadata", "resourceVersion")
+	})
 	return at
 }
 
