@@ -1,14 +1,18 @@
 package mistakes_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/salvor-project/salvor/test/mistakes"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
-// TestIntegrationKnownLives replays shrunk lives in which Salvor once broke a rule.
+// TestIntegrationKnownLives replays shrunk lives in which Salvor once broke a rule. It replays all of them only
+// with SALVOR_EXHAUSTIVE.
 func TestIntegrationKnownLives(t *testing.T) {
 	t.Parallel()
+	sampled := []string{"stale-resume-loses-writes", "agent-hides-reverted-disk", "unfinished-rollback-hides-loss", "built-copy-outlives-its-source"}
 	for name, life := range map[string]mistakes.Life{
 		"stale-resume-loses-writes": {
 			{Do: "write"},
@@ -109,6 +113,9 @@ func TestIntegrationKnownLives(t *testing.T) {
 			{Do: "start"},
 		},
 	} {
+		if !sample.Exhaustive() && !slices.Contains(sampled, name) {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			checkLife(t, life)
