@@ -114,7 +114,7 @@ func (s *progress) update(u run.Update) {
 	s.printPhases(false)
 	if s.apiIsDown && u.Event == casefile.EventDone && u.Step.Action.Kind() == action.KindAwaitAPI {
 		s.apiIsDown = false
-		fmt.Fprintln(s.out, "  →", sprintfIn(s.style.Lang, "The API is back on %s. It serves during the remaining steps and the verification.", cluster.PrintableLine(u.Step.Host)))
+		fmt.Fprintln(s.out, "  →", sprintfIn(s.style.Lang, "The API is back on %s. Any load balancer and the controllers follow, and then the verification.", cluster.PrintableLine(u.Step.Host)))
 	}
 	s.draw()
 }

@@ -70,7 +70,7 @@ func (s Input) checkClocks(i *Item) {
 }
 
 func otherSettingsUnknown() i18n.Text {
-	return i18n.New("audit.only-reads", "This salvor.yaml only reads the vault, so the agents' settings and other targets are unknown. `salvor protect` completes it with theirs.")
+	return i18n.New("audit.only-reads", "This salvor.yaml only reads the vault, so the agents' settings and other targets are unknown. `salvor protect` completes it with theirs. If the agents are gone, first get theirs with `salvor vault get --salvor-yaml FILE`.")
 }
 
 func (s Input) checkBackups(i *Item) {

@@ -95,7 +95,7 @@ func (s *Setup) gatherSigningKey(trusted []string) error {
 	// key, so only the operator may trust one.
 	if unknown := slices.DeleteFunc(s.foundSigners, func(key string) bool { return slices.Contains(v.Trusted, key) }); len(unknown) > 0 {
 		return i18n.WithHint(i18n.Errorf("a target already belongs to another setup"),
-			"use that setup's salvor.yaml, or an empty target; or, if its backups are yours, add --identity KEY --trust %s", strings.Join(unknown, ","))
+			"use that setup's salvor.yaml, which `salvor vault get --salvor-yaml FILE` fetches, or an empty target; or, if its backups are yours, add --identity KEY --trust %s", strings.Join(unknown, ","))
 	}
 	return nil
 }

@@ -86,7 +86,8 @@ func (f *finder) candidates(list []changes.Change) (all []changes.Change) {
 			continue
 		}
 		if i := slices.IndexFunc(all, func(later changes.Change) bool { return isSameEdit(later, c) }); i >= 0 {
-			c.At, all = all[i].At, slices.Delete(all, i, i+1)
+			c.At = all[i].At
+			all = slices.Delete(all, i, i+1)
 		}
 		all = append(all, c)
 	}

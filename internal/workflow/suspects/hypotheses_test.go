@@ -75,3 +75,14 @@ func TestOnlyTheSameUndoCountsAsTried(t *testing.T) {
 		}
 	}
 }
+
+func TestARepeatedEditKeepsItsFirstIDAndItsLastTime(t *testing.T) {
+	first := changes.Change{ID: "first", At: now.Add(-time.Hour), Action: changes.Changed, Object: worklist.Ref{Kind: "ConfigMap", Name: "coredns"},
+		Fields: []changes.Field{{Path: "data.Corefile", Old: "forward", New: "proxy"}}}
+	again := first
+	again.ID, again.At = "again", now
+	f := finder{dependencies: dependencies{users: map[worklist.Need][]worklist.Ref{first.Object.ID(): nil}}}
+	if got := f.candidates([]changes.Change{again, first}); len(got) != 1 || got[0].ID != first.ID || !got[0].At.Equal(now) {
+		t.Errorf("got %+v, want the first change with the time of the second", got)
+	}
+}

@@ -77,16 +77,16 @@ func (q Question) search(ctx context.Context, fleet *rpc.Fleet, api *rpc.Host, f
 		return Result{}, f.err
 	}
 	var chosen hypothesis
-	needsPerson := func(h hypothesis) bool { return h.needsPerson }
 	if q.MayUndo {
-		safe := slices.DeleteFunc(slices.Clone(likely), needsPerson)
+		isKnown := slices.ContainsFunc(likely, func(h hypothesis) bool { return h.isBlamed && h.needsPerson }) // so guessing is pointless
+		safe := slices.DeleteFunc(slices.Clone(likely), func(h hypothesis) bool { return h.needsPerson || isKnown && !h.isBlamed })
 		if chosen, r.Preview, err = q.firstToTry(ctx, fleet, l.Changes, safe); err != nil {
 			return Result{}, err
 		}
 	}
 	if len(r.Preview.Objects) > 0 {
 		r.Undo = chosen.text()
-	} else if i := slices.IndexFunc(likely, needsPerson); i >= 0 && q.MayUndo {
+	} else if i := slices.IndexFunc(likely, func(h hypothesis) bool { return h.needsPerson }); i >= 0 && q.MayUndo {
 		chosen = likely[i]
 		for _, c := range chosen.changes {
 			r.ByHand = append(r.ByHand, c.ID)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -133,7 +132,7 @@ func (h host) nodeNetwork(node string, hosts []cluster.HostFacts, sandboxes []cl
 	if !sandboxes[i].Persists() {
 		l.State = Unknown
 	}
-	l.Pending = l.State == Unknown || strings.Contains(l.Error, syscall.ENOSPC.Error()) // space may have been freed since
+	l.Pending = l.State == Unknown || strings.Contains(l.Error, "no space left on device") // space may have been freed since
 	return l
 }
 
@@ -150,7 +149,12 @@ func (h host) reachedByOthers(node string, hosts []cluster.HostFacts) Link {
 		if r.Succeeded() || slices.ContainsFunc(w.DNSPods.Value, func(dns cluster.NodeRequest) bool { return dns.Node == node && dns.Succeeded() }) {
 			return h.workingForPods()
 		}
-		if w.HasPods { // a node without pods need not have routes to any
+		reachesNone := len(w.OtherPods) > 1 && !slices.ContainsFunc(w.OtherPods, cluster.NodeRequest.Succeeded)
+		switch {
+		case !w.HasPods: // a node without pods need not have routes to any
+		case reachesNone:
+			l = Link{State: Broken, Why: i18n.Textf("%[1]s reaches the pods of no other node, so the fault may be on %[1]s (%[2]s: %[3]s)", from.Name, r.Address, r.Error)}
+		default:
 			l = Link{State: Broken, Unforwarded: true, Why: i18n.Textf("%s reaches none of its ready pods (%s: %s)", from.Name, r.Address, r.Error)}
 		}
 	}

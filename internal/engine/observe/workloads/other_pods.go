@@ -48,13 +48,20 @@ func (n Node) reachPodOn(ctx context.Context, node string) (result cluster.NodeR
 
 // reachAnyPort falls back to a port that the pod serves, because a firewall between the nodes may pass only those.
 func reachAnyPort(ctx context.Context, p corev1.Pod) cluster.NodeRequest {
-	r := reachPod(ctx, p.Status.PodIP, discardPort)
+	var served []corev1.ContainerPort
 	for _, c := range p.Spec.Containers {
-		if i := slices.IndexFunc(c.Ports, func(port corev1.ContainerPort) bool { return port.Protocol == corev1.ProtocolTCP }); i >= 0 && !r.Succeeded() {
-			return reachPod(ctx, p.Status.PodIP, int(c.Ports[i].ContainerPort))
-		}
+		served = append(served, c.Ports...)
 	}
-	return r
+	i := slices.IndexFunc(served, func(port corev1.ContainerPort) bool { return port.Protocol == corev1.ProtocolTCP })
+	if i < 0 {
+		return reachPod(ctx, p.Status.PodIP, discardPort)
+	}
+	briefly, cancel := context.WithTimeout(ctx, requestTimeout/3)
+	defer cancel()
+	if r := reachPod(briefly, p.Status.PodIP, discardPort); r.Succeeded() {
+		return r
+	}
+	return reachPod(ctx, p.Status.PodIP, int(served[i].ContainerPort))
 }
 
 func isSettled(p corev1.Pod, now time.Time) bool {

@@ -52,11 +52,12 @@ func (n Node) Observe(ctx context.Context) (w cluster.Workloads, err error) {
 	})
 	var daemons []addOn
 	var otherDNS []cluster.NodeRequest
+	otherPods := make(chan []cluster.NodeRequest, 1) // it can take as long as the requests that follow the others
 	if n.IsAdmin {
 		wg.Go(func() { others = n.otherSandboxFailures(ctx) })
 		nodes := sync.OnceValue(func() []string { return n.otherNodes(ctx) })
 		wg.Go(func() { otherDNS = n.otherDNS(ctx, nodes()) })
-		wg.Go(func() { w.OtherPods = n.reachOtherPods(ctx, nodes()) })
+		go func() { otherPods <- n.reachOtherPods(ctx, nodes()) }()
 		wg.Go(func() { daemons = n.failingDaemons(ctx) })
 	}
 	wg.Wait()
@@ -75,6 +76,7 @@ func (n Node) Observe(ctx context.Context) (w cluster.Workloads, err error) {
 	if n.IsAdmin {
 		w.HasPolicies = n.mayBeFiltered(ctx, w, dns, own)
 		w.AddOns = n.explain(ctx, slices.Concat(failingAmong(own), daemons, n.suspects(ctx, w, own, dns)))
+		w.OtherPods = <-otherPods
 	}
 	return w, nil
 }
