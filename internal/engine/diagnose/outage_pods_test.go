@@ -159,7 +159,7 @@ func TestOnlyStartingDNSPodsAreAwaitedForLong(t *testing.T) {
 			x.AddOns = []cluster.AddOnPod{{Link: cluster.LinkDNS, Pod: "kube-system/coredns-1", Starting: starting}}
 		}).Facts)
 		if first, later := d.AwaitsEvidence(false), d.AwaitsEvidence(true); !first || later != starting {
-			t.Errorf("a pod is starting: %t: got a second look: %t, and more: %t", starting, first, later)
+			t.Errorf("a pod is starting: %t: got a second observation: %t, and more: %t", starting, first, later)
 		}
 	}
 }

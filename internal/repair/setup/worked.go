@@ -2,6 +2,7 @@ package setup
 
 import (
 	"encoding/json"
+	"maps"
 	"os"
 	"path/filepath"
 	"time"
@@ -16,12 +17,13 @@ func (h Host) workedPath() string {
 }
 
 // LastWorked returns when the agent last saw each of the node's links work. A file that is lost or damaged
-// proves no change harmless, and the next check replaces it.
+// proves no change harmless, and the next check replaces it. Neither does a time from a clock that was ahead.
 func (h Host) LastWorked() map[cluster.LinkName]time.Time {
 	var all map[cluster.LinkName]time.Time
 	if b, err := os.ReadFile(h.workedPath()); err != nil || json.Unmarshal(b, &all) != nil {
 		return nil
 	}
+	maps.DeleteFunc(all, func(_ cluster.LinkName, at time.Time) bool { return at.After(time.Now()) })
 	return all
 }
 

@@ -131,7 +131,7 @@ func deleteAPIServices(v view.Cluster) (Manual, bool) {
 			names += " " + cmdline.QuoteShell(name)
 		}
 		if names != "" {
-			return Manual{Command: "kubectl get apiservice" + names + " -o yaml >>apiservices.yaml && kubectl delete apiservice" + names,
+			return Manual{Command: "kubectl get apiservice" + names + " -o yaml >apiservices-$(date +%s).yaml && kubectl delete apiservice" + names,
 				Advice: i18n.Textf("If its pods are only restarting, wait for them. If they are gone for good, the command below saves and deletes the APIService.")}, true
 		}
 	}
