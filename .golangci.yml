@@ -50,6 +50,8 @@ linters:
           msg: write to an io.Writer that was passed in; standard output is the command's result
         - pattern: ^time\.(Now|Since|Until)$
           msg: "pure package: take the time from the facts or a parameter"
+        - pattern: ^cluster\.Known(\[.*\])?\.Value$
+          msg: "code that judges: call Get, and handle the unknown fact"
 
     gocognit:
       # "make lint" runs it separately, on new functions only.
@@ -161,6 +163,10 @@ linters:
       - path-except: ^internal/(base/(cluster|i18n)|engine/(action|diagnose|needs|plan|casefile|report)|vault/(retention|catalog)|kube/(table|objectdiff))/
         linters: [forbidigo]
         text: time\.
+      # Only the packages that make verdicts must read facts with Get.
+      - path-except: ^internal/(engine/(audit|verify|diagnose/(chain|selection))|workflow/status)/
+        linters: [forbidigo]
+        text: code that judges
       # This test kills itself on purpose before it reads a value.
       - path: ^internal/cli/reaper_test\.go$
         linters: [staticcheck]

@@ -60,6 +60,9 @@ func unknown[T any](why i18n.Text, reason Reason) Known[T] {
 	return k
 }
 
+// Get returns the fact, and whether it is known. The code that judges may read a fact in no other way.
+func (k Known[T]) Get() (T, bool) { return k.Value, k.OK }
+
 // Explain returns why the fact is unknown, for printing.
 func (k Known[T]) Explain() i18n.Text { return i18n.Recorded(k.Why, k.WhyText) }
 
