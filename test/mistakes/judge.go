@@ -117,12 +117,18 @@ func (j *judge) serves(served writes, bySalvor bool) {
 		approved, j.setBack = approved.minus(again), j.setBack.minus(nil)
 		maps.Copy(j.setBack, again)
 	}
-	if startedByHand := j.reverted && !bySalvor; len(approved.minus(onPurpose)) > 0 && !startedByHand {
-		j.checkBest(served, j.owed.minus(onPurpose))
+	startedByHand := j.reverted && !bySalvor
+	if len(approved.minus(onPurpose)) > 0 {
+		switch place, more := j.better(served, j.owed.minus(onPurpose)); {
+		case startedByHand: // the approved plan has not chosen this data, so these writes stay owed
+			approved = approved.minus(more)
+		case len(more) > 0:
+			j.fail(ruleBestData, fmt.Sprintf("%s also has %s", place, more))
+		}
 	}
 	maps.Copy(j.lost, approved.minus(j.setBack)) // those were missing before, even if the plan has not run
 	j.lost, missing = j.lost.minus(served), missing.minus(approved)
-	if j.reverted && !bySalvor {
+	if startedByHand {
 		j.setBack = missing
 	}
 	j.setBack = j.setBack.within(missing)
@@ -183,17 +189,17 @@ func (j *judge) checkSince(screen string, lost writes) (complaint string) {
 	return fmt.Sprintf("the plan said %q, but the earlier writes %s are lost too", m[0], earlier)
 }
 
-// checkBest fails if a place has all the wanted writes that the cluster serves, and more. If each has
-// writes that the other lacks, neither is better.
-func (j *judge) checkBest(served, wanted writes) {
+// better returns a place that has all the wanted writes that the cluster serves, and those that it has beyond them.
+// If each has writes that the other lacks, neither is better.
+func (j *judge) better(served, wanted writes) (place string, more writes) {
 	places := j.places()
 	for _, name := range slices.Sorted(maps.Keys(places)) {
 		has := places[name].within(wanted)
 		if more := has.minus(served); len(more) > 0 && len(served.within(wanted).minus(has)) == 0 {
-			j.fail(ruleBestData, fmt.Sprintf("%s also has %s", name, more))
-			return
+			return name, more
 		}
 	}
+	return "", nil
 }
 
 // checkText judges what a successful recovery has printed or reported.

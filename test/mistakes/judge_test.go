@@ -66,6 +66,12 @@ func TestJudge(t *testing.T) {
 			j.serves(first(3), false)
 			j.checkAllClear("status")
 		}, ruleTruth},
+		"a revert that is hidden after a plan that did not run": {func(j *judge) {
+			j.outage(true)
+			j.approve("unknown", "", nil)
+			j.serves(first(3), false)
+			j.checkAllClear("status")
+		}, ruleTruth},
 		"a revert without a trace": {func(j *judge) {
 			loseDisk(j)
 			j.outage(true)
