@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/needs"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -31,7 +30,7 @@ func (g *gathering) findSuspects(ctx context.Context) error {
 	notice := time.AfterFunc(workflow.ProgressDelay, func() { g.w.Progress.Print("looking for changes to objects for up to %s …", limit) })
 	search, cancel := context.WithTimeout(ctx, limit)
 	found, err := suspects.Find(search, &fleet, suspects.Question{Facts: g.Facts, Link: o.Link, MayUndo: g.Diagnosis.MayBeUndone(o),
-		WorksElsewhere: chain.AnyWorks(g.Diagnosis.Chain, o.Link.Name), Thorough: g.Goal == needs.ForRecovery, Case: cmp.Or(g.choices.Case, "diagnosis")})
+		Chain: g.Diagnosis.Chain, Thorough: g.Goal == needs.ForRecovery, Case: cmp.Or(g.choices.Case, "diagnosis")})
 	notice.Stop()
 	cancel()
 	if err == nil && !found.Undo.IsZero() && g.Goal == needs.ForRecovery {

@@ -50,7 +50,7 @@ type finder struct {
 // newFinder returns a finder that has the dependencies of the link in a question.
 func newFinder(ctx context.Context, cfg cluster.Config, api *rpc.Host, q Question, all []changes.Change) *finder {
 	f := &finder{dependencies: dependencies{users: map[worklist.Need][]worklist.Ref{}, rejects: map[worklist.Need]bool{}, backends: map[worklist.Need]bool{},
-		worked: lastWorked(q.Facts, q.Link.Name), errors: []string{q.Link.Why.String()}}}
+		worked: q.lastWorked(), errors: []string{q.Link.Why.String()}}}
 	for _, c := range all {
 		f.former = append(f.former, c.Versions()...)
 	}

@@ -29,6 +29,16 @@ func (h hypothesis) has(c changes.Change) bool {
 	return slices.ContainsFunc(h.changes, func(own changes.Change) bool { return own.ID == c.ID })
 }
 
+// byHand returns the IDs of the changes that are left to a person, and that can still be undone.
+func (h hypothesis) byHand() (ids []string) {
+	for _, c := range h.changes {
+		if h.needsPerson && c.Unknown.IsZero() {
+			ids = append(ids, c.ID)
+		}
+	}
+	return ids
+}
+
 // text describes the undo. It also tells the hypotheses apart. It does not have the IDs of deletions, because the
 // rollback of their undo deletes the objects again.
 func (h hypothesis) text() i18n.Text {

@@ -1,11 +1,14 @@
 package suspects
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
@@ -84,5 +87,30 @@ func TestARepeatedEditKeepsItsFirstIDAndItsLastTime(t *testing.T) {
 	f := finder{dependencies: dependencies{users: map[worklist.Need][]worklist.Ref{first.Object.ID(): nil}}}
 	if got := f.candidates([]changes.Change{again, first}); len(got) != 1 || got[0].ID != first.ID || !got[0].At.Equal(now) {
 		t.Errorf("got %+v, want the first change with the time of the second", got)
+	}
+}
+
+func TestANodeOnWhichTheLinkStillWorksProvesNothing(t *testing.T) {
+	failedAt := now.Add(-time.Hour)
+	q := Question{Link: chain.Link{Name: cluster.LinkDNS}}
+	for name, worked := range map[string]time.Time{"failing": failedAt, "working": now} {
+		h, link := cluster.HostFacts{Name: name}, q.Link
+		h.Node.Setup.Value.Worked = map[cluster.LinkName]time.Time{link.Name: worked}
+		if link.State = chain.Broken; name == "working" {
+			if err := link.State.UnmarshalText([]byte("working")); err != nil {
+				t.Fatal(err)
+			}
+		}
+		q.Facts.Hosts, q.Chain = append(q.Facts.Hosts, h), append(q.Chain, chain.Node{Host: name, Links: []chain.Link{link}})
+	}
+	if got := q.lastWorked(); !got.Equal(failedAt) {
+		t.Errorf("the link last worked at %s, want %s", got, failedAt)
+	}
+}
+
+func TestNoUndoIsPrintedForAChangeWhoseContentIsGone(t *testing.T) {
+	h := hypothesis{needsPerson: true, changes: []changes.Change{{ID: "gone", Unknown: i18n.Verbatim("compacted")}, {ID: "kept"}}}
+	if got := h.byHand(); !slices.Equal(got, []string{"kept"}) {
+		t.Errorf("got the IDs %q, want only that of the change that can be undone", got)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
@@ -19,10 +19,14 @@ const (
 	provenAfter = time.Hour
 )
 
-// lastWorked returns when any agent last saw a link work, or the zero time.
-func lastWorked(f cluster.Facts, link cluster.LinkName) (at time.Time) {
-	for _, h := range f.Hosts {
-		at = later(at, h.Node.Setup.Value.Worked[link])
+// lastWorked returns when an agent last saw the link work, or the zero time. A node on which it still works
+// proves nothing, because a change may have broken it only for the others.
+func (q Question) lastWorked() (at time.Time) {
+	for _, h := range q.Facts.Hosts {
+		worksNow := func(n chain.Node) bool { return n.Host == h.Name && chain.AnyWorks([]chain.Node{n}, q.Link.Name) }
+		if !slices.ContainsFunc(q.Chain, worksNow) {
+			at = later(at, h.Node.Setup.Value.Worked[q.Link.Name])
+		}
 	}
 	return at
 }

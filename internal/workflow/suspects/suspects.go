@@ -29,8 +29,8 @@ type Question struct {
 	Link  chain.Link
 	// MayUndo is false if the changes are only to be listed.
 	MayUndo bool
-	// WorksElsewhere is true if the link works on some node, although they all share its objects.
-	WorksElsewhere bool
+	// Chain shows where the link works, although all nodes share its objects.
+	Chain []chain.Node
 	// Thorough also reads the shipped log if a member's writes have no suspect, but do not cover the whole period.
 	Thorough bool
 	// Case is the name of the case that would make the undo.
@@ -72,7 +72,8 @@ func (q Question) search(ctx context.Context, fleet *rpc.Fleet, api *rpc.Host, f
 	}
 	f := newFinder(ctx, fleet.Config, api, q, l.Changes)
 	r, all := Result{Suspects: cluster.Suspects{Link: q.Link.Name}}, f.hypotheses(l.Changes, q.Link.InAPI)
-	likely := slices.DeleteFunc(slices.Clone(all), func(h hypothesis) bool { return !q.Link.InAPI && !f.isLikely(h, q.WorksElsewhere, time.Now()) })
+	worksElsewhere := chain.AnyWorks(q.Chain, q.Link.Name)
+	likely := slices.DeleteFunc(slices.Clone(all), func(h hypothesis) bool { return !q.Link.InAPI && !f.isLikely(h, worksElsewhere, time.Now()) })
 	if f.err != nil {
 		return Result{}, f.err
 	}
@@ -86,11 +87,8 @@ func (q Question) search(ctx context.Context, fleet *rpc.Fleet, api *rpc.Host, f
 	}
 	if len(r.Preview.Objects) > 0 {
 		r.Undo = chosen.text()
-	} else if i := slices.IndexFunc(likely, func(h hypothesis) bool { return h.needsPerson }); i >= 0 && q.MayUndo {
-		chosen = likely[i]
-		for _, c := range chosen.changes {
-			r.ByHand = append(r.ByHand, c.ID)
-		}
+	} else if i := slices.IndexFunc(likely, func(h hypothesis) bool { return len(h.byHand()) > 0 }); i >= 0 && q.MayUndo {
+		chosen, r.ByHand = likely[i], likely[i].byHand()
 	}
 	shown := slices.Clone(chosen.changes)
 	for _, h := range all {
