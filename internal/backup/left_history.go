@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/collect"
@@ -75,7 +74,7 @@ func (g Lineage) Recorded() []cluster.LeftHistory { return slices.Clone(g.record
 // error the result may lack some.
 func (g Lineage) Compare(ctx context.Context, host *rpc.Host, cfg cluster.Config, member cluster.MemberFacts) ([]cluster.LeftHistory, error) {
 	return g.compare(ctx, member.Live.Value.KubeSystemUID, member.Process.Value.Since, func(q collect.TraceRequest) (collect.Trace, error) {
-		return traceMember(ctx, host, cfg, member.Name, q)
+		return host.TraceHistory(ctx, cfg, member.Name, q)
 	})
 }
 
@@ -185,22 +184,6 @@ func (e historyEnd) isLackedBy(t collect.Trace) bool {
 	return behind(t.Start) && !isNewCluster
 }
 
-// traceMember compares a serving member with a point in a history. A host with an older agent reports
-// only the member's position.
-func traceMember(ctx context.Context, host *rpc.Host, cfg cluster.Config, member string, q collect.TraceRequest) (collect.Trace, error) {
-	t, err := host.TraceHistory(ctx, cfg, member, q)
-	if !rpc.IsUnknownMethod(err) {
-		return t, err
-	}
-	all, err := host.Members(ctx, cfg)
-	for _, s := range all {
-		if s.Member == member && s.Live.Value.Linearizable.Value {
-			return collect.Trace{Live: s.Live.Value}, nil
-		}
-	}
-	return t, cmp.Or(err, i18n.Errorf("member %s has no quorum", member))
-}
-
 // recordHistory compares the source with the vault, and records in the manifest which histories the cluster
 // has left behind. It returns them even if the operator accepts their loss with this backup.
 func (a *attempt) recordHistory(ctx context.Context) (left []cluster.LeftHistory) {
@@ -213,7 +196,7 @@ func (a *attempt) recordHistory(ctx context.Context) (left []cluster.LeftHistory
 	builds, err := a.builds(ctx)
 	g := a.earlier.Lineage(home, builds)
 	trace := func(q collect.TraceRequest) (collect.Trace, error) {
-		return traceMember(ctx, s.host, a.Fleet.Config, s.member.Name, q)
+		return s.host.TraceHistory(ctx, a.Fleet.Config, s.member.Name, q)
 	}
 	own, _ := trace(collect.TraceRequest{Entry: catalog.RaftEntry{Index: s.live.AppliedIndex}}) // the digest is optional
 	h.Entry = catalog.RaftEntry{Index: s.live.AppliedIndex, Sum: own.Sum}

@@ -3,7 +3,6 @@ package rpc
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"time"
 
@@ -166,12 +165,6 @@ func (h *Host) Builds(ctx context.Context, cfg cluster.Config) (cluster.Builds, 
 
 func serveBuilds(_ context.Context, q request, _ func(transport.Progress)) (any, error) {
 	return local.Builds(q.Config, q.Host), nil
-}
-
-// IsUnknownMethod reports whether a call failed because the host runs an older version.
-func IsUnknownMethod(err error) bool {
-	remote, ok := errors.AsType[*transport.RemoteError](err)
-	return ok && remote.Code == transport.CodeUnknownMethod
 }
 
 type sourceParams struct {

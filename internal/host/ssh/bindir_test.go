@@ -42,7 +42,7 @@ func TestIntegrationUploadRemovesUnusedBinaries(t *testing.T) {
 	t.Parallel()
 	o := smallOptions(t, sshtest.Start(t), nil)
 	const old, busy = "salvor-000000000000", "salvor-111111111111"
-	kept := map[string]bool{old: false, "." + old: false, old + ".part": false, old + ".bad.X": false, old + ".part.X": true, busy: true, "mine": true}
+	kept := map[string]bool{old: false, old + ".part": false, old + ".bad.X": false, old + ".part.X": true, busy: true, "mine": true}
 	for name := range kept {
 		if err := exec.Command("install", "-D", "/bin/sleep", o.binDir()+"/"+name).Run(); err != nil {
 			t.Fatal(err)

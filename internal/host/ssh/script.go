@@ -59,8 +59,7 @@ intact() {
 //	recent    tests whether another version was installed or verified in the last hour. Its
 //	          coordinator may be between two sessions.
 //	prune     removes the other binaries in the working directory, except those whose name is $1.
-//	          A partial file that an upload has claimed is left for a day. Earlier releases
-//	          stored a hidden file beside each binary.
+//	          A partial file that an upload has claimed is left for a day.
 const pruneFunctions = `
 running() {
   for exe in /proc/[0-9]*/exe; do if [ "$exe" -ef "$1" ]; then return 0; fi; done;
@@ -71,7 +70,7 @@ recent() { [ "$1" != "$n" ] && [ "$1" = "${1%%.*}" ] && [ -n "$(find "./$1" -pru
 prune() {
   find . -type f -name "salvor-*.part.*" -mtime +0 -exec rm -f {} +;
   for old in salvor-???????????? salvor-????????????.part salvor-????????????.bad.*; do
-    if [ -f "$old" ] && [ "${old%.part}" != "$1" ] && ! recent "$old" && ! running "$old"; then rm -f "./$old" "./.$old"; fi;
+    if [ -f "$old" ] && [ "${old%.part}" != "$1" ] && ! recent "$old" && ! running "$old"; then rm -f "./$old"; fi;
   done;
 };
 `
@@ -170,6 +169,7 @@ say "placed $got";
 
 // removeScript removes all complete and partial salvor binaries and their hidden files from the
 // directory $1 and the spare directories $2, and each directory itself if it is then empty.
+// The hidden files are checksums that earlier releases stored.
 const removeScript = scriptFunctions + `
 empty() {
   cd "$1" || die "cannot enter $1";

@@ -62,6 +62,7 @@ func (r *Report) PartlyProtected() bool {
 }
 
 // ApplyDefaultSurvival corrects the report of an older agent, for which node-only backups were a remark.
+// It reads stored data: such a report stays in the vault until `salvor protect` upgrades the agent.
 func (r *Report) ApplyDefaultSurvival() {
 	if s := r.Survival; s != nil && s.Wanted == "" && s.AllNodes != Yes {
 		s.State = s.AllNodes.state()
