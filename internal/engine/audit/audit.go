@@ -46,6 +46,8 @@ type Item struct {
 	Facts []string `json:"facts,omitempty"`
 	// Notes describe what is wrong and what to do about it.
 	Notes []i18n.Text `json:"notes,omitempty"`
+	// Commands fix or explain what the notes describe. They contain no names or log lines from the cluster.
+	Commands []string `json:"-"`
 }
 
 // note adds a note unless the item already has it, and lowers the item's grade to g if g is worse.
@@ -54,6 +56,13 @@ func (i *Item) note(g Grade, t i18n.Text) {
 		i.Notes = append(i.Notes, t)
 	}
 	i.Grade = verdict.Combine(i.Grade, g)
+}
+
+// suggest adds a command unless the item already has it.
+func (i *Item) suggest(command string) {
+	if !slices.Contains(i.Commands, command) {
+		i.Commands = append(i.Commands, command)
+	}
 }
 
 // conclude lets an item without notes pass, if its evidence was observed.

@@ -33,6 +33,7 @@ func (s Input) addFindings(i *Item, wanted func(rules.Finding) bool) {
 }
 
 func (s Input) checkHealth(i *Item) {
+	i.suggest("salvor diagnose")
 	d := s.Diagnosis
 	unavailable := d.Level.Availability == diagnose.T2 || d.Level.Availability == diagnose.T3 && d.Scenario != diagnose.Unreachable
 	if unavailable || d.Scenario == diagnose.NoSpace {
@@ -77,15 +78,19 @@ func (s Input) checkBackups(i *Item) {
 	switch b := s.Backups; {
 	case s.Facts.Config.Vault == nil:
 		i.note(Fail, i18n.New("audit.no-vault", "salvor.yaml has no vault: see `salvor vault init --help`."))
+		i.suggest("salvor vault init --help")
 	case !b.OK:
 		i.note(Fail, i18n.New("verify.unknown", "Unknown: %v.", b.Explain()))
 	case !b.Value.Proven && b.Value.Partial:
 		i.note(Fail, i18n.New("audit.target-unread", "It is unknown whether there is a recent backup, because a target cannot be read. Mount or connect it, then run `salvor vault status`."))
+		i.suggest("salvor vault status")
 	case !b.Value.Proven:
 		i.note(Fail, i18n.New("audit.unproven", "No recent backup has been test-restored. Run `salvor backup --prove`."))
+		i.suggest("salvor backup --prove")
 	}
 	if s.Facts.Config.Vault.OnlyReads() {
 		i.note(Unknown, otherSettingsUnknown())
+		i.suggest("salvor protect")
 	}
 	for _, t := range s.Backups.Value.Unmet {
 		i.note(Warn, t)
@@ -109,6 +114,7 @@ func (s Input) keys(i *Item) {
 func (s Input) checkAlerting(i *Item) {
 	if s.Facts.Config.Vault.OnlyReads() {
 		i.note(Unknown, otherSettingsUnknown())
+		i.suggest("salvor protect")
 		return
 	}
 	cfg := s.Facts.Config
@@ -124,6 +130,7 @@ func (s Input) checkAlerting(i *Item) {
 	} {
 		if !f.set {
 			i.note(Warn, i18n.New("audit.unset-why", "salvor.yaml does not set %s. %s", f.name, f.why))
+			i.suggest("salvor protect")
 		}
 	}
 }
@@ -138,6 +145,7 @@ func (s Input) certificates(i *Item) {
 		if n, _ := s.Facts.Config.Node(host.Host); n.API != "" && len(host.Certificates) == 0 {
 			i.note(Unknown, i18n.New("audit.no-certificate",
 				"No certificate was found on %s, although it runs an API server. See `salvor cluster certs`.", host.Host))
+			i.suggest("salvor cluster certs")
 		}
 		for _, u := range host.Unread {
 			i.unknown(about(host.Host, about(u.Path, u.Explain())))
@@ -150,12 +158,23 @@ func (s Input) certificates(i *Item) {
 					"%s: the CA %s expires on %s. Run `%s` (docs/guides/certificate-authorities.md).",
 					host.Host, c.Source, end, host.Remedy(c.Certificate))
 			}
-			if urgency := cluster.UrgencyAt(c.Certificate, host.At); urgency >= cluster.Overdue {
-				i.note(Fail, t)
-			} else if urgency == cluster.Due {
-				i.note(Warn, t)
-			}
+			i.noteExpiry(cluster.UrgencyAt(c.Certificate, host.At), t, host.Remedy(c.Certificate))
 		}
+	}
+}
+
+// noteExpiry adds the note of a certificate if it is due. Other remedies than a renewal need the guide.
+func (i *Item) noteExpiry(urgency cluster.Urgency, t i18n.Text, remedy string) {
+	switch {
+	case urgency >= cluster.Overdue:
+		i.note(Fail, t)
+	case urgency == cluster.Due:
+		i.note(Warn, t)
+	default:
+		return
+	}
+	if remedy == "salvor cluster certs renew" {
+		i.suggest(remedy)
 	}
 }
 
@@ -265,6 +284,7 @@ func (s Input) volumes(i *Item) {
 		i.note(Warn, i18n.New("audit.unprotected",
 			"%d {PVC has|PVCs have} no backup from the last eight days, for example %s. See `salvor workloads volumes`.",
 			len(unprotected), strings.Join(unprotected[:min(len(unprotected), 5)], ", ")))
+		i.suggest("salvor workloads volumes")
 	}
 }
 

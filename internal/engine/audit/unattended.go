@@ -29,10 +29,12 @@ func (s Input) drill(i *Item) {
 	d := s.Drill
 	if d.Value.Failed {
 		i.note(Fail, i18n.New("audit.drill-failed", "The last drill, on %s, failed. Fix the cause, then run `salvor backup drill`.", d.Value.At.UTC().Format(time.DateOnly)))
+		i.suggest("salvor backup drill")
 	}
 	i.addWarnings("", cluster.Known[[]i18n.Text]{OK: d.OK, Why: d.Why, WhyText: d.WhyText, Value: d.Value.Findings})
 	if d.OK && s.Facts.At.Sub(d.Value.At) > 100*24*time.Hour {
 		i.note(Warn, i18n.New("audit.no-drill", "No drill has run in the last 100 days. Run `salvor backup drill`."))
+		i.suggest("salvor backup drill")
 	}
 }
 

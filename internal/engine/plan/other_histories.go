@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -43,16 +44,25 @@ func (b *builder) sourceAfterwards(s cluster.Source) cluster.Source {
 }
 
 // UndeleteAdvice says how to restore the objects that only the discarded histories have.
-func (p Plan) UndeleteAdvice() (advice []i18n.Text) {
-	for _, other := range p.Loss.OtherHistories {
-		if other.Undelete != "" {
-			advice = append(advice, i18n.New("next.undelete", "Add the objects that only %s had: `%s`", other.Source, other.Undelete))
+func (p Plan) UndeleteAdvice() (all []i18n.Text) {
+	for advice := range p.Undeletes() {
+		all = append(all, advice)
+	}
+	return all
+}
+
+// Undeletes yields each text of UndeleteAdvice with the command that it names.
+func (p Plan) Undeletes() iter.Seq2[i18n.Text, string] {
+	return func(yield func(i18n.Text, string) bool) {
+		for _, other := range p.Loss.OtherHistories {
+			if other.Undelete != "" && !yield(i18n.New("next.undelete", "Add the objects that only %s had: `%s`", other.Source, other.Undelete), other.Undelete) {
+				return
+			}
+		}
+		if g := p.Downgrade; g != nil && g.Undelete != "" {
+			yield(i18n.New("next.undelete-newer", "After the downgrade, bring over the objects that were created since: `%s`", g.Undelete), g.Undelete)
 		}
 	}
-	if g := p.Downgrade; g != nil && g.Undelete != "" {
-		advice = append(advice, i18n.New("next.undelete-newer", "After the downgrade, bring over the objects that were created since: `%s`", g.Undelete))
-	}
-	return advice
 }
 
 // ReplacedData returns where a rewind or a downgrade leaves the newest data that it replaces.

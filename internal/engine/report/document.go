@@ -57,6 +57,10 @@ type Document struct {
 	Sections []Section        `json:"sections"`
 	// Affected names the other cases whose reports depend on this one.
 	Affected []string `json:"-"`
+	// FollowUps are the actions of the section "next", without those for prevention.
+	FollowUps []FollowUp `json:"-"`
+	// AnnouncedLoss says what the plan would lose. It is empty once the plan has begun, or the incident has lost data.
+	AnnouncedLoss string `json:"-"`
 
 	mark    Mark
 	verbose bool
@@ -147,7 +151,8 @@ func Report(c casefile.Case, o Options, related ...casefile.Case) Document {
 	if t.c.Plan != nil || len(t.earlierLosses()) > 0 {
 		d.Loss = new(t.totalLoss())
 	}
-	main := []Section{t.summarySection(), t.impactSection(), t.timelineSection(), t.causeSection(), t.lossSection(), t.phasesSection(), t.nextSection()}
+	d.FollowUps, d.AnnouncedLoss = t.nextSteps(), t.announcedLoss()
+	main := []Section{t.summarySection(), t.impactSection(), t.timelineSection(), t.causeSection(), t.lossSection(), t.phasesSection(), t.nextSection(d.FollowUps)}
 	for i, s := range append(main, own.findingsSection(), own.decisionSection(), own.editsSection(), own.runsSection(), own.verificationSection(), t.timesSection()) {
 		if len(s.Blocks) > 0 {
 			s.Detail = i >= len(main)

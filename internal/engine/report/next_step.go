@@ -47,12 +47,16 @@ func (s *screen) nextStep(d diagnose.Diagnosis) {
 // stepMarkdown returns the next step as sentences in Markdown.
 func (o Options) stepMarkdown(d diagnose.Diagnosis) (lines []string) {
 	for _, l := range o.stepLines(d) {
-		if l.command != "" {
-			l.sentence = codeSpan(l.command)
-		}
-		lines = append(lines, o.labelled(l.label, l.sentence))
+		lines = append(lines, o.stepLineMarkdown(l))
 	}
 	return lines
+}
+
+func (o Options) stepLineMarkdown(l stepLine) string {
+	if l.command != "" {
+		l.sentence = codeSpan(l.command)
+	}
+	return o.labelled(l.label, l.sentence)
 }
 
 // prohibition returns the short form of a forbidden action, as it follows "Do not".

@@ -9,14 +9,15 @@ import (
 )
 
 // quarantineSteps returns what is left to do about the quarantine that the incident has begun.
-func (t builder) quarantineSteps() []string {
+func (t builder) quarantineSteps() []FollowUp {
+	const show = "salvor workloads quarantine show"
 	switch lift, whole := t.lastLift(); {
 	case !t.dataAttempt().c.Plan.Quarantines(), whole:
 		return nil
 	case lift.c.Plan != nil:
-		return []string{t.o.sayf("Case %s has lifted the quarantine, but maybe not all of it. `salvor workloads quarantine show` lists what is left.", codeSpan(lift.c.Name))}
+		return []FollowUp{followUp(t.o.sayf("Case %s has lifted the quarantine, but maybe not all of it. `salvor workloads quarantine show` lists what is left.", codeSpan(lift.c.Name)), show)}
 	}
-	return []string{t.o.sayf("The recovery put the cluster in QUARANTINE, and no case in this directory has lifted it. See `salvor workloads quarantine show`.")}
+	return []FollowUp{followUp(t.o.sayf("The recovery put the cluster in QUARANTINE, and no case in this directory has lifted it. See `salvor workloads quarantine show`."), show)}
 }
 
 // lastLift returns the last case that has lifted a part of the incident's quarantine, and whether all is lifted.

@@ -28,6 +28,15 @@ func (t builder) lossLine() (Mark, string) {
 	return t.plannedLoss()
 }
 
+// announcedLoss implements Document.AnnouncedLoss.
+func (t builder) announcedLoss() string {
+	if t.c.Plan == nil || t.outcome.begun() || len(t.earlierLosses()) > 0 {
+		return ""
+	}
+	_, loss := t.plannedLoss()
+	return loss
+}
+
 // plannedLoss is like planLoss, but does not promise that a task or a cleanup loses nothing. Their
 // Loss covers neither volumes and files, nor changes that the source of an undelete lacks.
 func (t builder) plannedLoss() (Mark, string) {

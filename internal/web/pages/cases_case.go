@@ -119,38 +119,26 @@ func (p casePage) OtherCases() (names []string) {
 // Approval translates the note of an approval.
 func (casePage) Approval(note string) i18n.Text { return report.ApprovalText(note) }
 
-// caseAdvice is a next step, with the commands that it names.
-type caseAdvice struct {
-	Text     string
-	Commands []string
-}
-
-// Next returns what to do next.
-func (p casePage) Next() (all []caseAdvice) {
-	for _, text := range p.nextSteps() {
-		a := caseAdvice{Text: strings.ReplaceAll(text, " "+p.Name+"`", "`")} // the commands below it have the name
-		for i, code := range strings.Split(text, "`") {
-			if i%2 == 1 && strings.HasPrefix(code, "salvor ") {
-				a.Commands = append(a.Commands, code)
-			}
-		}
-		all = append(all, a)
+// Next returns what to do next. It offers only Salvor's commands, because others may have to run on a node.
+func (p casePage) Next() (all []report.FollowUp) {
+	for _, step := range p.followUps() {
+		step.Commands = slices.DeleteFunc(slices.Clone(step.Commands), func(c string) bool { return !strings.HasPrefix(c, "salvor ") })
+		all = append(all, step)
 	}
 	return all
 }
 
-func (p casePage) nextSteps() []string {
+func (p casePage) followUps() []report.FollowUp {
 	stopped := p.Report.Outcome == report.OutcomeUnfinished || p.Report.Outcome == report.OutcomeStopped
-	blocks := p.blocks("next")
 	switch {
-	case p.Running || p.Rollback != "" || p.Superseded || len(blocks) == 0:
+	case p.Running || p.Rollback != "" || p.Superseded:
 		return nil
 	case p.Mirror != "" && !stopped:
 		return nil
 	case p.Mirror != "" && p.Plan.Task.Advice(p.Name).IsZero(): // a mirror cannot be rolled back from here
-		return []string{i18n.Textf("Run `%s`.", "salvor case resume "+p.Name).In(p.Report.Lang)}
+		return []report.FollowUp{report.Options{Lang: p.Report.Lang}.RunCommand("salvor case resume " + p.Name)}
 	}
-	return blocks[0].Items // the other blocks are about prevention
+	return p.Report.FollowUps
 }
 
 func downloadReport(r *page.Request) (page.Response, error) {

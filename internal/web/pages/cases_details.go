@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -86,7 +87,7 @@ func (d caseDetails) Loss() *note {
 		}
 	}
 	// Before a run, the report begins with "no data loss" so far, which an approver could misread.
-	text := strings.TrimPrefix(blocks[0].Text, i18n.Textf("The plan has not run, so Salvor caused no data loss. If it runs: %s", "").In(d.Report.Lang))
+	text := cmp.Or(d.Report.AnnouncedLoss, blocks[0].Text)
 	return &note{State: markState(blocks[0].Mark), Text: text, Lines: shorten(lines)}
 }
 

@@ -3,7 +3,6 @@ package pages
 import (
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -33,7 +32,7 @@ type auditCheck struct {
 func newAuditView(r page.Reading[audit.Audit]) auditView {
 	by := map[verdict.Outcome][]auditCheck{}
 	for _, i := range r.Value.Items {
-		by[i.Grade.Outcome()] = append(by[i.Grade.Outcome()], auditCheck{i.Check, i.Title(), page.StateOf(i.Grade.Outcome()), firstOf(5, i.Notes), commandsOf(i)})
+		by[i.Grade.Outcome()] = append(by[i.Grade.Outcome()], auditCheck{i.Check, i.Title(), page.StateOf(i.Grade.Outcome()), firstOf(5, i.Notes), i.Commands})
 	}
 	v := auditView{Reading: r, Postponed: errors.Is(r.Err, monitor.ErrCaseRunning),
 		Summary: i18n.Textf("%d failed, %d with warnings, %d unknown, %d passed.",
@@ -47,17 +46,3 @@ func newAuditView(r page.Reading[audit.Audit]) auditView {
 
 // Outdated reports whether the audit is left over from an earlier visit.
 func (v auditView) Outdated(now time.Time) bool { return v.Loading && now.Sub(v.At) > 2*auditInterval }
-
-// commandsOf returns the commands that fix or explain a check. They are not copied from the notes,
-// which can quote names and log lines from the cluster.
-func commandsOf(item audit.Item) (out []string) {
-	if item.Check == "health" {
-		return []string{"salvor diagnose"}
-	}
-	for _, command := range []string{"salvor vault init --help", "salvor vault status", "salvor protect", "salvor backup --prove", "salvor backup drill", "salvor cluster certs renew", "salvor cluster certs", "salvor workloads volumes"} {
-		if slices.ContainsFunc(item.Notes, func(t i18n.Text) bool { return strings.Contains(t.String(), "`"+command+"`") }) {
-			out = append(out, command)
-		}
-	}
-	return out
-}

@@ -84,7 +84,7 @@ func TestWorstAndSoonestComeFirst(t *testing.T) {
 		{Check: "clocks", Grade: pass},
 		{Check: "failure-domains", Grade: audit.Unknown, Notes: []i18n.Text{i18n.Stored("audit.no-zone")}},
 		{Check: "certificates", Grade: audit.Warn, Notes: []i18n.Text{i18n.Stored("audit.ends", "cp-1", "peer.crt", "2027-01-19", "salvor cluster certs renew")}},
-		{Check: "backups", Grade: audit.Fail, Notes: []i18n.Text{i18n.Stored("audit.unproven")}},
+		{Check: "backups", Grade: audit.Fail, Notes: []i18n.Text{i18n.Stored("audit.unproven")}, Commands: []string{"salvor backup --prove"}},
 	}}
 	days := map[string]int{"ca.crt": 2900, "etcd/ca.crt": 2900, "apiserver.crt": 212, "front-proxy-client.crt": 212, "etcd/peer.crt": 18, "etcd/server.crt": 96}
 	e := readiness.GroupExpiries([]certs.HostReport{hostWith("cp-1", days), hostWith("cp-2", days)})
