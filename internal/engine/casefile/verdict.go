@@ -12,7 +12,7 @@ import (
 // Verdict is the result of verification after a recovery.
 type Verdict struct {
 	At time.Time `json:"at"`
-	// Passed is true only if no check has failed, and only optional ones have an unknown result.
+	// Passed is true only if some check has passed, none has failed, and only optional ones have an unknown result.
 	Passed bool    `json:"passed"`
 	Checks []Check `json:"checks"`
 }
@@ -73,7 +73,7 @@ func (c Check) ResultText() i18n.Text {
 	return i18n.Textf("unknown")
 }
 
-// Judge returns the verdict on some checks.
+// Judge returns the verdict on some checks. Those that do not apply are no evidence, so they alone do not pass.
 func Judge(at time.Time, checks []Check) Verdict {
 	var required []CheckResult
 	for _, c := range checks {
@@ -81,7 +81,7 @@ func Judge(at time.Time, checks []Check) Verdict {
 			required = append(required, c.Result)
 		}
 	}
-	return Verdict{At: at, Passed: verdict.Combine(required...).Good(), Checks: checks}
+	return Verdict{At: at, Passed: verdict.Combine(required...).Passed(), Checks: checks}
 }
 
 // DataDiffers reports whether a member was found to have the wrong data.

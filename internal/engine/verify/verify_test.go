@@ -25,8 +25,8 @@ func TestPlanSelectsChecks(t *testing.T) {
 	asked := func(list ...plan.Check) casefile.Verdict {
 		return Verify(t.Context(), Subject{Plan: plan.Plan{Task: "x", Expect: plan.Expect{Checks: list}}}, time.Now())
 	}
-	if v := asked(plan.CheckOldWatch); !v.Passed || len(v.Checks) != 1 || v.Checks[0].Name != "old-watch" {
-		t.Errorf("got %+v, want only the requested check", v)
+	if v := asked(plan.CheckOldWatch); v.Passed || len(v.Checks) != 1 || v.Checks[0].Name != "old-watch" {
+		t.Errorf("got %+v, want only the requested check, which does not apply and so proves nothing", v)
 	}
 	if v := asked(plan.CheckOldWatch, "of-tomorrow"); v.Passed || !strings.Contains(v.Checks[1].Text.String(), "does not support") {
 		t.Errorf("unknown check: got %+v, want a failed verdict", v)
