@@ -142,7 +142,7 @@ func Evaluate(s Input) Audit {
 	cfg := s.Facts.Config
 	k8s, ownHosts := len(cfg.APIServers()) > 0, cfg.Managed == nil
 	settings, backups, hosts := verdict.Read("salvor.yaml", nil), verdict.Observed("vault: backups", s.Backups), ofEach("audit", s.Hosts)
-	contents := verdict.Observed("vault: contents of the newest backup", s.Backups.Value.Missing)
+	contents := verdict.Observed("vault: contents of the newest backup", s.missingFromBackup())
 	var all []Grade
 	for _, c := range []struct {
 		name     string
@@ -154,7 +154,7 @@ func Evaluate(s Input) Audit {
 		{"backups", Input.checkBackups, backups, true},
 		{"keys", Input.keys, contents, ownHosts},
 		{"complete", Input.keys, contents, !ownHosts},
-		{"drill", Input.drill, verdict.Observed("vault: last drill", s.Drill), k8s && cfg.Vault != nil || !s.Drill.Value.At.IsZero()},
+		{"drill", Input.drill, verdict.Observed("vault: last drill", s.Drill), s.gradesDrill()},
 		{"alarm", Input.checkAlerting, settings, true},
 		{"certificates", Input.certificates, certs.Evidence(s.Certificates), ownHosts},
 		{"failure-domains", Input.failureDomains, slices.Concat(settings, hosts), ownHosts},

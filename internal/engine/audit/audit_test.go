@@ -66,6 +66,10 @@ func TestGrades(t *testing.T) {
 		{"fail drill", func(s *Input) { s.Drill.Value.Failed = true }},
 		{"fail health", func(s *Input) { s.Diagnosis.Level.Availability = diagnose.T2 }},
 		{"unknown drill", func(s *Input) { s.Drill = cluster.Unknown[Drill]("away") }},
+		{"unknown drill", func(s *Input) {
+			s.Facts.Config.Kubernetes, s.Drill = cluster.ControlPlane{}, cluster.Unknown[Drill]("not trusted")
+		}},
+		{"pass", func(s *Input) { s.Facts.Config.Kubernetes, s.Drill = cluster.ControlPlane{}, cluster.Is(Drill{}) }},
 		{"unknown standby", func(s *Input) { s.Facts.Config.Standby.Of = "first.yaml" }},
 		{"warn power", func(s *Input) { s.Facts.Config.Power.UPS = "ups@localhost" }},
 		{"pass", func(s *Input) {

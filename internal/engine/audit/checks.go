@@ -11,7 +11,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
-	"github.com/salvor-project/salvor/internal/kube/inventory"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 )
 
@@ -56,18 +55,23 @@ func (s Input) checkClocks(i *Item) {
 		if c, _ := s.Facts.Config.Host(h.Name); c.Gone || c.Via == cluster.ViaChild { // a child process shares this host's clock
 			continue
 		}
-		if synchronized := h.Node.Clock.Value.Synchronized; !synchronized.OK {
-			why := synchronized.Explain()
-			if h.Reached.Why != "" {
-				why = h.Reached.Explain()
-			} else if h.Node.Clock.Why != "" {
-				why = h.Node.Clock.Explain()
-			}
-			i.unknown(about(h.Name, why))
-		} else if !synchronized.Value && i.Grade != Warn { // one warning about clocks is enough
+		fact := clockIsSynchronized(h)
+		if synchronized, known := fact.Get(); !known {
+			i.unknown(about(h.Name, fact.Explain()))
+		} else if !synchronized && i.Grade != Warn { // one warning about clocks is enough
 			i.note(Warn, i18n.New("audit.clock", "The clock of %s is not synchronized. Run `timedatectl set-ntp true`.", h.Name))
 		}
 	}
+}
+
+func clockIsSynchronized(h cluster.HostFacts) cluster.Known[bool] {
+	switch clock, known := h.Node.Clock.Get(); {
+	case known:
+		return clock.Synchronized
+	case h.Reached.Why != "":
+		return cluster.UnknownLike[bool](h.Reached)
+	}
+	return cluster.UnknownLike[bool](h.Node.Clock)
 }
 
 func otherSettingsUnknown() i18n.Text {
@@ -75,16 +79,17 @@ func otherSettingsUnknown() i18n.Text {
 }
 
 func (s Input) checkBackups(i *Item) {
-	switch b := s.Backups; {
+	b, known := s.Backups.Get()
+	switch {
 	case s.Facts.Config.Vault == nil:
 		i.note(Fail, i18n.New("audit.no-vault", "salvor.yaml has no vault: see `salvor vault init --help`."))
 		i.suggest("salvor vault init --help")
-	case !b.OK:
-		i.note(Fail, i18n.New("verify.unknown", "Unknown: %v.", b.Explain()))
-	case !b.Value.Proven && b.Value.Partial:
+	case !known:
+		i.note(Fail, i18n.New("verify.unknown", "Unknown: %v.", s.Backups.Explain()))
+	case !b.Proven && b.Partial:
 		i.note(Fail, i18n.New("audit.target-unread", "It is unknown whether there is a recent backup, because a target cannot be read. Mount or connect it, then run `salvor vault status`."))
 		i.suggest("salvor vault status")
-	case !b.Value.Proven:
+	case !b.Proven:
 		i.note(Fail, i18n.New("audit.unproven", "No recent backup has been test-restored. Run `salvor backup --prove`."))
 		i.suggest("salvor backup --prove")
 	}
@@ -92,22 +97,34 @@ func (s Input) checkBackups(i *Item) {
 		i.note(Unknown, otherSettingsUnknown())
 		i.suggest("salvor protect")
 	}
-	for _, t := range s.Backups.Value.Unmet {
+	if !known {
+		return
+	}
+	for _, t := range b.Unmet {
 		i.note(Warn, t)
 	}
 }
 
+// missingFromBackup returns what the newest backup lacks.
+func (s Input) missingFromBackup() cluster.Known[[]i18n.Text] {
+	if b, known := s.Backups.Get(); known {
+		return b.Missing
+	}
+	return cluster.UnknownLike[[]i18n.Text](s.Backups)
+}
+
 // keys checks that the newest backup has all keys, files or resources that a rebuild needs.
 func (s Input) keys(i *Item) {
-	switch b := s.Backups; {
-	case b.Value.Missing.OK:
-	case s.Facts.Config.Vault != nil && (!b.OK || b.Value.Partial):
+	missing, hasBackup := s.missingFromBackup().Get()
+	switch b, known := s.Backups.Get(); {
+	case hasBackup:
+		for _, t := range missing {
+			i.note(Fail, t)
+		}
+	case s.Facts.Config.Vault != nil && (!known || b.Partial):
 		i.unknown(i18n.Textf("the vault could not be read"))
 	default:
 		i.note(Unknown, i18n.New("audit.no-backup", "There is no backup to check."))
-	}
-	for _, t := range s.Backups.Value.Missing.Value {
-		i.note(Fail, t)
 	}
 }
 
@@ -183,10 +200,10 @@ func (s Input) failureDomains(i *Item) {
 	cfg := s.Facts.Config
 	tolerated, membersIn := (len(cfg.Members)-1)/2, map[string][]string{}
 	for _, m := range cfg.Members {
-		n, _ := cfg.Node(m.Host)
-		h, _ := cfg.Host(m.Host)
-		node, _ := cmp.Or(s.Objects.Value, inventory.New()).Node(n.NodeName())
-		machine, zone := "machine "+cmp.Or(s.Hosts[m.Host].Value.Boot, m.Host), cmp.Or(h.Zone, node.Zone())
+		machine, zone := "machine "+m.Host, s.zoneOf(m.Host)
+		if h, known := s.Hosts[m.Host].Get(); known && h.Boot != "" { // an unknown host keeps the item from passing
+			machine = "machine " + h.Boot
+		}
 		membersIn[machine] = append(membersIn[machine], m.Name)
 		if zone == "" {
 			i.note(Unknown, i18n.New("audit.no-zone",
@@ -209,13 +226,25 @@ func (s Input) failureDomains(i *Item) {
 	}
 }
 
+// zoneOf returns a host's zone from salvor.yaml or its Node, or "" if it is unknown.
+func (s Input) zoneOf(host string) string {
+	h, _ := s.Facts.Config.Host(host)
+	objects, known := s.Objects.Get()
+	if h.Zone != "" || !known {
+		return h.Zone
+	}
+	n, _ := s.Facts.Config.Node(host)
+	node, _ := objects.Node(n.NodeName())
+	return node.Zone()
+}
+
 // forEachHost calls visit for each host that responded. Any other host makes the item unknown.
 func (s Input) forEachHost(i *Item, visit func(host string, m HostFacts)) {
 	for _, name := range slices.Sorted(maps.Keys(s.Hosts)) {
-		if m := s.Hosts[name]; m.OK {
-			visit(name, m.Value)
+		if m, known := s.Hosts[name].Get(); known {
+			visit(name, m)
 		} else {
-			i.unknown(about(name, m.Explain()))
+			i.unknown(about(name, s.Hosts[name].Explain()))
 		}
 	}
 }
@@ -270,12 +299,13 @@ func (s Input) rebuild(i *Item) {
 
 // volumes checks that every bound PVC has a copy that is at most eight days old.
 func (s Input) volumes(i *Item) {
-	if !s.Objects.OK {
+	objects, known := s.Objects.Get()
+	if !known {
 		i.unknown(s.Objects.Explain())
 		return
 	}
 	var unprotected []string
-	for _, v := range volumes.List(s.Objects.Value) {
+	for _, v := range volumes.List(objects) {
 		if v.Phase == "Bound" && (len(v.Copies) == 0 || s.Facts.At.Sub(v.Copies[0].At) > 8*24*time.Hour) {
 			unprotected = append(unprotected, v.Claim)
 		}
@@ -290,11 +320,13 @@ func (s Input) volumes(i *Item) {
 
 func (s Input) checkAPIVersions(i *Item) {
 	s.forEachHost(i, func(name string, m HostFacts) {
-		if m.Dropped.Why != "" {
+		switch dropped, known := m.Dropped.Get(); {
+		case known:
+			for _, what := range slices.Sorted(maps.Keys(dropped)) {
+				i.note(Warn, i18n.New("audit.dropped", "%s is in use and will be removed in Kubernetes %s.", what, dropped[what]))
+			}
+		case m.Dropped.Why != "": // otherwise the host has no API server to ask
 			i.unknown(about(name, m.Dropped.Explain()))
-		}
-		for _, what := range slices.Sorted(maps.Keys(m.Dropped.Value)) {
-			i.note(Warn, i18n.New("audit.dropped", "%s is in use and will be removed in Kubernetes %s.", what, m.Dropped.Value[what]))
 		}
 	})
 }
