@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
@@ -18,7 +19,8 @@ func Diagnose(f cluster.Facts) Diagnosis {
 		return diagnoseManaged(f)
 	}
 	v := newView(f)
-	d := Diagnosis{At: f.At, ClusterID: v.Lineage, HighestRevision: history.ConfirmedRevision(v), Chain: v.Chain}
+	d := Diagnosis{At: f.At, ClusterID: v.Lineage, HighestRevision: history.ConfirmedRevision(v)}
+	d.Chain, d.UnreachedNodes = chain.WithUnreached(f, v.Chain)
 	d.Findings = rules.Run(v)
 	markUnusableFromFindings(&v, d.Findings)
 	conflicts := rules.ConflictsIn(d.Findings)

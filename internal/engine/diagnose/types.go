@@ -242,6 +242,9 @@ type Diagnosis struct {
 	Members []MemberState `json:"members"`
 	// Chain is the state of each node's links, from its host to the DNS that its pods use.
 	Chain []chain.Node `json:"chain,omitempty"`
+	// UnreachedNodes lists the nodes that show no fault, but none of whose pods another node has reached. Their pod
+	// network is unknown. That is normal for a node without pods, so it does not affect the scenario or the exit code.
+	UnreachedNodes []string `json:"unreachedNodes,omitempty"`
 	// Outages lists the broken links, if the nodes' setup is the problem and etcd's data is not.
 	Outages []Outage `json:"outages,omitempty"`
 	// Upgrade is present if an upgrade is running or half done, has left unsupported versions, or has preceded an outage.

@@ -71,6 +71,14 @@ func needsRoot(v view.Cluster) bool {
 	return false
 }
 
+// UnreachedNote names the first few of UnreachedNodes. It returns the zero Text if there are none.
+func (d Diagnosis) UnreachedNote() i18n.Text {
+	if len(d.UnreachedNodes) == 0 {
+		return i18n.Text{}
+	}
+	return i18n.Textf("Not tested: traffic from other nodes to pods on %s. `salvor cluster verify --canary` tests the nodes in salvor.yaml.", view.FirstFew(d.UnreachedNodes))
+}
+
 // HowToObserve says how to find out an entry of Diagnosis.Unknown, or returns the zero Text.
 func HowToObserve(unknown i18n.Text) i18n.Text {
 	switch unknown.Key {

@@ -39,6 +39,7 @@ func (s *screen) fullDiagnosis(d diagnose.Diagnosis, f cluster.Facts) {
 		s.gap()
 		s.grid(o.chainTable(d, f))
 		s.facts(linkFacts(d.Chain))
+		s.unreached(d)
 		s.outages(d, f, maxDiffLines, "")
 	}
 	s.findings(d)

@@ -70,6 +70,9 @@ func (b *briefDiagnosis) draw(s *screen) {
 		b.drawFindings(s, b.alarms())
 	}
 	b.drawUnknown(s)
+	if b.d.Scenario == diagnose.Healthy { // an incident needs the room
+		s.unreached(b.d)
+	}
 	s.upgrade(b.d.Upgrade, b.d.Step)
 	if b.sourcesMatter() {
 		b.drawSources(s)

@@ -35,15 +35,29 @@ func (o Options) chainTable(d diagnose.Diagnosis, f cluster.Facts) (t Table) {
 			continue
 		}
 		cells := append([]string{n.Host}, make([]string, len(t.Head)-1)...)
+		shown := map[int]chain.Link{}
 		for _, l := range n.Links {
-			// The links for pods share the last column, which shows the first that does not work.
-			if i := min(1+slices.Index(cluster.Links(), l.Name), len(cells)-1); i > 0 && (cells[i] == "" || cells[i] == signs[verdict.Passed]) {
-				cells[i] = signs[l.State.Outcome()]
+			i := min(1+slices.Index(cluster.Links(), l.Name), len(cells)-1)
+			if earlier, taken := shown[i]; i > 0 && (!taken || replacesInColumn(l, earlier)) {
+				shown[i], cells[i] = l, signs[l.State.Outcome()]
 			}
 		}
 		t.Rows = append(t.Rows, Row{Cells: cells})
 	}
 	return t
+}
+
+// replacesInColumn decides between the links for pods, which share a column. It shows the first that does not work,
+// but a pod network that no other node has tried must not hide a failure.
+func replacesInColumn(later, earlier chain.Link) bool {
+	return earlier.State.Passed() || earlier.Unreached && !later.State.Passed()
+}
+
+// unreached names the nodes whose pods no other node has reached.
+func (s *screen) unreached(d diagnose.Diagnosis) {
+	if note := d.UnreachedNote(); !note.IsZero() {
+		s.item(MarkOpen, s.o.text(note))
+	}
 }
 
 // linkFacts returns the facts that the working links rest on.

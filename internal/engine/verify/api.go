@@ -22,9 +22,14 @@ type apiResult struct {
 	err error
 }
 
+func (r *apiResult) isReady() bool {
+	ready, known := r.Ready.Get()
+	return r.err == nil && known && ready
+}
+
 // explainSkipped sets the reason for the checks that did not run because the API server was not ready.
 func (r *apiResult) explainSkipped() {
-	if r.Ready.Value {
+	if r.isReady() {
 		return
 	}
 	why := cluster.Unknown[string]("the API server is not ready or could not be queried")
@@ -94,12 +99,12 @@ func (v verifier) apiRequest(host string) apiprobe.Request {
 func apiReady(all []apiResult) casefile.Check {
 	var good []string
 	for _, server := range all {
-		switch {
+		switch ready, known := server.Ready.Get(); {
 		case server.err != nil:
 			return unknown("api-ready", about(server.node.Host, server.err))
-		case !server.Ready.OK:
+		case !known:
 			return unknown("api-ready", about(server.node.Host, server.Ready.Explain()))
-		case !server.Ready.Value:
+		case !ready:
 			return failed("api-ready", "verify.api-not-ready", "The API server %s is not ready: %s.", server.node.API, server.Ready.Explain())
 		}
 		good = append(good, server.node.Host)
@@ -113,12 +118,13 @@ func apiIdentity(all []apiResult) casefile.Check {
 	uids := map[string]bool{}
 	uid, source := "", ""
 	for _, server := range all {
-		if !server.UID.OK {
+		served, known := server.UID.Get()
+		if !known {
 			return unknown("api-identity", about(server.node.Host, server.UID.Explain()))
 		}
-		uid, uids[server.UID.Value] = server.UID.Value, true
-		if server.SourceUID.OK {
-			source = server.SourceUID.Value
+		uid, uids[served] = served, true
+		if expected, known := server.SourceUID.Get(); known {
+			source = expected
 		}
 	}
 	switch {
@@ -139,7 +145,8 @@ func apiIdentity(all []apiResult) casefile.Check {
 func apiObjects(all []apiResult) casefile.Check {
 	why := noAPIServerQueried
 	for _, server := range all {
-		if !server.Objects.OK {
+		count, known := server.Objects.Get()
+		if !known {
 			why = server.Objects.Explain()
 			continue
 		}
@@ -154,11 +161,11 @@ func apiObjects(all []apiResult) casefile.Check {
 		case len(server.More)+len(server.Gone) > 0:
 			return passed("api-objects", ofServers("objects", server), "verify.api-objects-since",
 				"Object counts match the source for every stable kind (%d {object|objects}), with these exceptions. Created since the recovery began: %s. Deleted while the cluster was serving, or expired: %s.",
-				server.Objects.Value, orNone(server.More), orNone(server.Gone))
+				count, orNone(server.More), orNone(server.Gone))
 		}
 		return passed("api-objects", ofServers("objects", server), "verify.api-objects",
 			"Object counts match the source for every stable kind: %d (namespaces, configmaps, secrets, workloads, RBAC and similar). Pods, leases, events and endpoints change constantly and are not counted.",
-			server.Objects.Value)
+			count)
 	}
 	return unchecked("api-objects", why)
 }
@@ -171,8 +178,8 @@ func apiToken(all []apiResult) casefile.Check {
 	why := noAPIServerQueried
 	var refused i18n.Text
 	for _, server := range all {
-		if server.Token.OK {
-			return passed("api-token", ofServers("token", server), "verify.api-token", "An old token is still accepted, as %s.", server.Token.Value)
+		if user, known := server.Token.Get(); known {
+			return passed("api-token", ofServers("token", server), "verify.api-token", "An old token is still accepted, as %s.", user)
 		}
 		why = server.Token.Explain()
 		if server.Token.Reason == cluster.ReasonLogin {
@@ -194,10 +201,10 @@ func (v verifier) apiWatch(all []apiResult) casefile.Check {
 		return watchesStayValid("api-watch")
 	}
 	for _, server := range all {
-		switch {
-		case !server.TooOld.OK:
+		switch tooOld, known := server.TooOld.Get(); {
+		case !known:
 			return unknown("api-watch", about(server.node.Host, server.TooOld.Explain()))
-		case !server.TooOld.Value:
+		case !tooOld:
 			return failed("api-watch", "verify.api-watch-open",
 				"The API server %[2]s keeps an old watch (revision %[1]d) open, so its clients miss events. Restart it.", from, server.node.API)
 		}

@@ -26,20 +26,21 @@ func (v verifier) contentAfterCompaction(ctx context.Context, built int64) casef
 	answers := wait.Parallel(v.live, func(m liveMember) cluster.Known[etcd.Comparison] {
 		return cluster.From(v.compareWithImage(ctx, m, built))
 	})
-	least := answers[0].Value
+	var least etcd.Comparison
 	var evidence verdict.Evidence
 	for i, a := range answers {
 		evidence = append(evidence, verdict.Observed(v.live[i].Name+": comparison with the image", a)...)
+		compared, known := a.Get()
 		switch name := v.live[i].Name; {
-		case !a.OK:
+		case !known:
 			return unknown("content", i18n.Textf("revision %d was compacted, and %s could not be compared with its image: %s", built, name, a.Explain()))
-		case a.Value.Different > 0:
+		case compared.Different > 0:
 			return failed("content", "verify.content-altered",
-				"The content of %s differs from the source in %d {key|keys}.", name, a.Value.Different)
-		case a.Value.Equal == 0 && a.Value.Absent > 0:
+				"The content of %s differs from the source in %d {key|keys}.", name, compared.Different)
+		case compared.Equal == 0 && compared.Absent > 0:
 			return unknown("content", i18n.Textf("revision %d was compacted, and %s has no key left to compare", built, name))
-		case a.Value.Equal < least.Equal:
-			least = a.Value
+		case i == 0, compared.Equal < least.Equal:
+			least = compared
 		}
 	}
 	return passed("content", evidence, "verify.content-unchanged",

@@ -53,11 +53,14 @@ func (v verifier) leadership(role cluster.Role) (hasLease, leads bool) {
 		maxAge = chain.TakeoverTime
 	}
 	for _, h := range v.Facts.Hosts {
-		o := h.Node.Objects.Value
-		for _, l := range o.Leases.Value {
+		leases, known := chain.LeasesSeenBy(h)
+		if !known {
+			continue
+		}
+		for _, l := range leases.All {
 			if l.Name == string(role) {
 				hasLease = true
-				leads = leads || l.Holder != "" && chain.LeaseAge(o, l, v.Facts.Hosts).Abs() <= maxAge // a lost leader's clock may have been ahead
+				leads = leads || l.Holder != "" && leases.Age(l, v.Facts.Hosts).Abs() <= maxAge // a lost leader's clock may have been ahead
 			}
 		}
 	}
@@ -70,9 +73,7 @@ func (v verifier) hasFlag(role cluster.Role, prefix string) bool {
 }
 
 func (v verifier) hasArgument(role cluster.Role, matches func(string) bool) bool {
-	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool {
-		return slices.ContainsFunc(h.Node.Kubernetes.Value.Running.Value[string(role)].Command, matches)
-	})
+	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool { return chain.HasArgument(h, string(role), matches) })
 }
 
 // manages reports whether a role runs on a node in salvor.yaml.

@@ -142,8 +142,8 @@ func (v verifier) firstFailure(name string, nodes []chain.Node) (c casefile.Chec
 // program keeps exiting for a reason of its own.
 func (v verifier) isFinal(host string, l chain.Link) bool {
 	h, _ := v.Facts.Host(host)
-	remedy := h.Node.Setup.Value.Remedy
-	needsChange := remedy.Trouble.Link == l.Name && !remedy.OnlyRestarts() && l.Error != ""
+	setup, known := h.Node.Setup.Get()
+	needsChange := known && setup.Remedy.Trouble.Link == l.Name && !setup.Remedy.OnlyRestarts() && l.Error != ""
 	keepsExiting := l.Error != "" && !l.Name.IsForPods() && !logscan.IsTemporary(l.Program, l.Error) && !slices.Contains(v.Plan.Hosts(), host)
 	return l.InAPI && l.Name != cluster.LinkEndpoint && !l.Name.IsForPods() || needsChange || keepsExiting
 }
@@ -154,9 +154,12 @@ const renewDeadline = 10 * time.Second
 // leaseFromBefore returns a controller whose lease is not abandoned yet, but was not renewed lately either.
 func (v verifier) leaseFromBefore() string {
 	for _, h := range v.Facts.Hosts {
-		o := h.Node.Objects.Value
-		for _, l := range o.Leases.Value {
-			if age := chain.LeaseAge(o, l, v.Facts.Hosts); age > renewDeadline && age <= chain.AbandonedLeaseAge+chain.ExtraLeaseTime(l) {
+		leases, known := chain.LeasesSeenBy(h)
+		if !known { // its link is unknown
+			continue
+		}
+		for _, l := range leases.All {
+			if age := leases.Age(l, v.Facts.Hosts); age > renewDeadline && age <= chain.AbandonedLeaseAge+chain.ExtraLeaseTime(l) {
 				return l.Name
 			}
 		}

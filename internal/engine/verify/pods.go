@@ -13,17 +13,16 @@ import (
 //
 // A static pod that has passed its probes counts as ready before its kubelet says so.
 func podsCheck(all []apiResult) casefile.Check {
-	if len(all) == 0 || !all[0].Pods.OK {
-		why := noAPIServerQueried
-		if len(all) > 0 {
-			why = about(all[0].node.Host, all[0].Pods.Explain())
-			if all[0].err != nil {
-				why = about(all[0].node.Host, all[0].err)
-			}
-		}
-		return unknown("pods", why)
+	if len(all) == 0 {
+		return unknown("pods", noAPIServerQueried)
 	}
-	p := all[0].Pods.Value
+	p, known := all[0].Pods.Get()
+	switch {
+	case all[0].err != nil:
+		return unknown("pods", about(all[0].node.Host, all[0].err))
+	case !known:
+		return unknown("pods", about(all[0].node.Host, all[0].Pods.Explain()))
+	}
 	for _, id := range slices.Sorted(maps.Keys(p.Unprobed)) {
 		if slices.ContainsFunc(all, func(r apiResult) bool { return slices.Contains(r.Probed, id) }) {
 			p.Ready++

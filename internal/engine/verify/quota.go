@@ -1,8 +1,6 @@
 package verify
 
 import (
-	"cmp"
-
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -17,10 +15,14 @@ func (v verifier) quota() []casefile.Check {
 		return nil
 	}
 	var fullest int64
+	var unread []string
 	for _, m := range v.live {
-		f, _ := v.Facts.Member(m.Name)
-		quota := cmp.Or(m.DBQuota, f.Metrics.Value.Quota)
-		if quota <= 0 { // it has none, or does not report it
+		quota, known := v.quotaOf(m)
+		if !known {
+			unread = append(unread, m.Name)
+			continue
+		}
+		if quota <= 0 { // it has none
 			continue
 		}
 		percent := m.DBSize * 100 / quota
@@ -33,5 +35,18 @@ func (v verifier) quota() []casefile.Check {
 	if fullest == 0 {
 		return []casefile.Check{unchecked("quota", i18n.Textf("no member reports a quota"))}
 	}
+	if len(unread) > 0 {
+		return []casefile.Check{unchecked("quota", i18n.Textf("the quota of %s could not be read", shortList(unread)))}
+	}
 	return []casefile.Check{passed("quota", v.ofMembers("live"), "verify.quota", "No db takes more than %d%% of its quota.", fullest)}
+}
+
+// quotaOf returns a member's quota, and whether it is known. Older versions of etcd report it only as a metric.
+func (v verifier) quotaOf(m liveMember) (int64, bool) {
+	if m.DBQuota != 0 {
+		return m.DBQuota, true
+	}
+	f, _ := v.Facts.Member(m.Name)
+	metrics, known := f.Metrics.Get()
+	return metrics.Quota, known
 }

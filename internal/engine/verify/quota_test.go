@@ -25,3 +25,16 @@ func TestQuotaAfterAnAlarm(t *testing.T) {
 		wantCheck(t, v.quota()[0], x.want, x.says)
 	}
 }
+
+func TestQuotaMustBeKnownOfEveryMember(t *testing.T) {
+	v := verifierAfterRun(action.DisarmAlarm{}, "{}")
+	v.Facts.Hosts = []cluster.HostFacts{{}}
+	for name, quota := range map[string]int64{"a": 1000, "b": 0} {
+		live := cluster.LiveMember{DBSize: 500, DBQuota: quota}
+		v.live = append(v.live, liveMember{cluster.Member{Name: name}, live})
+		v.Facts.Hosts[0].Members = append(v.Facts.Hosts[0].Members, cluster.MemberFacts{Name: name, Live: cluster.Is(live)})
+	}
+	if got := v.quota()[0]; !got.Unchecked() {
+		t.Errorf("got %+v, want an unknown result that does not block", got)
+	}
+}

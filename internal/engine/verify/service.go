@@ -36,7 +36,7 @@ func (v verifier) service(ctx context.Context, all []apiResult) []casefile.Check
 }
 
 func (v verifier) observeService(ctx context.Context, all []apiResult, balancer string) (s action.Service, err error) {
-	i := slices.IndexFunc(all, func(j apiResult) bool { return j.err == nil && j.Ready.OK && j.Ready.Value })
+	i := slices.IndexFunc(all, func(j apiResult) bool { return j.isReady() })
 	if i < 0 {
 		return s, i18n.Errorf("no API server is ready")
 	}
@@ -66,9 +66,9 @@ func (v verifier) began() time.Time {
 // nodesCheck checks that all nodes are Ready and renew their leases, except those that did not
 // before.
 func nodesCheck(s action.Service) casefile.Check {
-	nodes := s.Nodes.Value
+	nodes, known := s.Nodes.Get()
 	switch {
-	case !s.Nodes.OK:
+	case !known:
 		return unknown("nodes", s.Nodes.Explain())
 	case len(s.DeletedServers) > 0:
 		return failed("nodes", "verify.nodes-deleted",
@@ -88,9 +88,9 @@ func nodesCheck(s action.Service) casefile.Check {
 
 // endpointsCheck checks that the endpoints of the service "kubernetes" are exactly the API servers.
 func endpointsCheck(s action.Service) casefile.Check {
-	e := s.Endpoints.Value
+	e, known := s.Endpoints.Get()
 	switch {
-	case !s.Endpoints.OK:
+	case !known:
 		return unknown("endpoints", s.Endpoints.Explain())
 	case len(s.NotRestarted) > 0:
 		return casefile.Check{Name: "endpoints", Result: casefile.Failed,
@@ -110,9 +110,9 @@ func endpointsCheck(s action.Service) casefile.Check {
 
 // balancerCheck checks that the API is ready behind the load balancer.
 func balancerCheck(s action.Service, url string) casefile.Check {
-	b := s.Balancer.Value
+	b, known := s.Balancer.Get()
 	switch {
-	case !s.Balancer.OK:
+	case !known:
 		return failed("load-balancer", "verify.balancer-not-ready",
 			"The API is not ready behind the load balancer %s: %s.", url, s.Balancer.Explain())
 	case b.SharedCertificate:

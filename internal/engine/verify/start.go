@@ -19,8 +19,8 @@ func (v verifier) nextStart() []casefile.Check {
 			continue
 		}
 		evidence = append(evidence, verdict.Lookup(name, &m, "nextStart")...)
-		switch s := m.Start.Value; {
-		case !m.Start.OK:
+		switch s, known := m.Start.Get(); {
+		case !known:
 			unknowns = append(unknowns, about(name, m.Start.Explain()))
 		case len(s.Forced) > 0 && v.Plan.Config.Embedded():
 			wrong = append(wrong, i18n.Textf("%s has cluster-reset in %s", name, strings.Join(s.Forced, ", ")))

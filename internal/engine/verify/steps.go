@@ -48,10 +48,11 @@ func (v verifier) disabledUnits() []string {
 	var out []string
 	touched := v.Plan.Hosts()
 	for _, h := range v.Facts.Hosts {
-		if !slices.Contains(touched, h.Name) {
+		dropIns, known := h.Node.DisabledUnits.Get()
+		if !known || !slices.Contains(touched, h.Name) { // steps reports those that could not be read
 			continue
 		}
-		for _, f := range h.Node.DisabledUnits.Value {
+		for _, f := range dropIns {
 			out = append(out, h.Name+": "+f)
 		}
 	}

@@ -89,14 +89,15 @@ func checkFuncs() map[plan.Check]checkFunc {
 	}
 }
 
-// Verify runs the checks that the plan requests. The verdict does not pass if there are no checks,
+// Verify runs the checks that the plan requests. The verdict does not pass if no check applies,
 // or if the plan requests a check that this version does not support.
 func Verify(ctx context.Context, s Subject, now time.Time) casefile.Verdict {
 	v := verifier{Subject: s}
 	for _, name := range s.Plan.Expect.Members {
 		m, _ := s.Plan.Config.Member(name)
-		if f, ok := s.Facts.Member(name); ok && f.Live.OK {
-			v.live = append(v.live, liveMember{m, f.Live.Value})
+		f, _ := s.Facts.Member(name)
+		if live, responds := f.Live.Get(); responds {
+			v.live = append(v.live, liveMember{m, live})
 		}
 	}
 	var checks []casefile.Check
@@ -158,10 +159,11 @@ func (v verifier) members(context.Context) casefile.Check {
 		return membersDiffer(want, i18n.Textf("only %d responding", len(v.live)))
 	}
 	for _, m := range v.live {
-		if !m.Members.OK {
+		entries, known := m.Members.Get()
+		if !known {
 			return unknown("members", m.Members.Explain())
 		}
-		if got := voterNames(m.Members.Value, v.Plan.Config.Members); got != strings.Join(want, ", ") {
+		if got := voterNames(entries, v.Plan.Config.Members); got != strings.Join(want, ", ") {
 			return membersDiffer(want, m.Name+": "+got)
 		}
 	}
@@ -215,10 +217,11 @@ func (v verifier) clusterID(context.Context) casefile.Check {
 func (v verifier) alarms(context.Context) casefile.Check {
 	var found []string
 	for _, m := range v.live {
-		if !m.Alarms.OK {
+		alarms, known := m.Alarms.Get()
+		if !known {
 			return unknown("alarms", m.Alarms.Explain())
 		}
-		for _, a := range m.Alarms.Value {
+		for _, a := range alarms {
 			found = append(found, a.Type+" "+a.MemberID.String())
 		}
 	}
@@ -269,17 +272,20 @@ func (v verifier) hash(ctx context.Context) casefile.Check {
 	for _, m := range v.live {
 		at = min(at, m.Revision)
 	}
-	var h cluster.Known[cluster.HashKV]
+	var common cluster.HashKV
 	var list []string
 	var evidence verdict.Evidence
 	hashes, compactions := map[cluster.HashKV]bool{}, map[int64]bool{}
 	for _, m := range v.live {
-		if h = (verifier{v.Subject, []liveMember{m}}).probe(ctx, rpc.ProbeRequest{HashAt: at})[0].Hash; !h.OK {
-			return unknown("hash-equal", about(m.Name, h.Explain()))
+		answer := verifier{v.Subject, []liveMember{m}}.probe(ctx, rpc.ProbeRequest{HashAt: at})[0].Hash
+		h, known := answer.Get()
+		if !known {
+			return unknown("hash-equal", about(m.Name, answer.Explain()))
 		}
-		compactions[h.Value.CompactRevision], evidence = true, append(evidence, verdict.Observed(m.Name+": hash", h)...)
-		hashes[cluster.HashKV{Revision: at, CompactRevision: h.Value.CompactRevision, Hash: h.Value.Hash}] = true
-		list = append(list, fmt.Sprintf("%s %d (compacted %d)", m.Name, h.Value.Hash, h.Value.CompactRevision))
+		compactions[h.CompactRevision], evidence = true, append(evidence, verdict.Observed(m.Name+": hash", answer)...)
+		common = cluster.HashKV{Revision: at, CompactRevision: h.CompactRevision, Hash: h.Hash}
+		hashes[common] = true
+		list = append(list, fmt.Sprintf("%s %d (compacted %d)", m.Name, h.Hash, h.CompactRevision))
 	}
 	if len(compactions) > 1 {
 		return unknown("hash-equal", i18n.Textf("a compaction came between the hashes: %s", strings.Join(list, ", ")))
@@ -289,7 +295,7 @@ func (v verifier) hash(ctx context.Context) casefile.Check {
 			"The members have different data: %s. Do not let clients reconnect.", strings.Join(list, ", "))
 	}
 	return passed("hash-equal", evidence, "verify.hash-equal",
-		"{3:|All }%[3]d {member has|members have} the same data: HashKV %[2]d at revision %[1]d.", at, h.Value.Hash, len(v.live))
+		"{3:|All }%[3]d {member has|members have} the same data: HashKV %[2]d at revision %[1]d.", at, common.Hash, len(v.live))
 }
 
 // content checks that the members have exactly the live keys of the source.
@@ -325,15 +331,15 @@ func (v verifier) content(ctx context.Context) casefile.Check {
 	compacted := false
 	answers := v.probe(ctx, rpc.ProbeRequest{ContentAt: built.Revision})
 	for i, a := range answers {
-		switch {
+		switch content, known := a.Content.Get(); {
 		case a.ContentCompacted:
 			compacted = true
-		case !a.Content.OK:
+		case !known:
 			return unknown("content", about(v.live[i].Name, a.Content.Explain()))
-		case a.Content.Value.SHA256 != image.Content.SHA256 || a.Content.Value.Keys != image.Content.Keys:
+		case content.SHA256 != image.Content.SHA256 || content.Keys != image.Content.Keys:
 			return failed("content", "verify.content-differs",
 				"The content differs from the source: expected %d {key|keys}, found %s.",
-				image.Content.Keys, fmt.Sprintf("%s: %d", v.live[i].Name, a.Content.Value.Keys))
+				image.Content.Keys, fmt.Sprintf("%s: %d", v.live[i].Name, content.Keys))
 		}
 	}
 	if compacted {
@@ -411,10 +417,10 @@ func (v verifier) oldWatch(ctx context.Context) casefile.Check {
 	}
 	answers := v.probe(ctx, rpc.ProbeRequest{WatchFrom: from})
 	for i, a := range answers {
-		switch {
-		case !a.Compacted.OK:
+		switch rejected, known := a.Compacted.Get(); {
+		case !known:
 			return unknown("old-watch", about(v.live[i].Name, a.Compacted.Explain()))
-		case !a.Compacted.Value:
+		case !rejected:
 			return failed("old-watch", "verify.old-watch-open",
 				"An old watch (revision %d) stays open without an error, so clients miss events. Restart kube-apiserver and the node agents.", from)
 		}

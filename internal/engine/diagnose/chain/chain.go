@@ -54,6 +54,8 @@ type Link struct {
 	Filtered bool `json:"-"`
 	// Untried is true if the link is unknown because no pod has started since the node's network was replaced.
 	Untried bool `json:"-"`
+	// Unreached is true if the pod network is unknown only because no other node has reached one of the node's pods.
+	Unreached bool `json:"unreached,omitempty"`
 	// Unforwarded is true if the node loses the packets of its own pods. Peer is another node whose pods it cannot reach.
 	Unforwarded bool   `json:"-"`
 	Peer        string `json:"-"`
@@ -66,6 +68,9 @@ type Link struct {
 	// Obstacle is what stands between the host and the endpoint, if that was observed.
 	Obstacle Obstacle `json:"obstacle,omitzero"`
 }
+
+// works reports whether the link was seen to work, at least on the node itself.
+func (l Link) works() bool { return l.State.Passed() || l.Unreached }
 
 // Node has the links of one host, in order. It omits those that the host does not have.
 type Node struct {
@@ -83,15 +88,15 @@ func (n Node) Broken() (Link, bool) {
 	return Link{}, false
 }
 
-// Works reports whether all links were seen to work.
+// Works reports whether all links were seen to work, at least on the node itself.
 func (n Node) Works() bool {
-	return !slices.ContainsFunc(n.Links, func(l Link) bool { return !l.State.Passed() })
+	return !slices.ContainsFunc(n.Links, func(l Link) bool { return !l.works() })
 }
 
-// Working returns the links that were seen to work.
+// Working returns the links that were seen to work, at least on the node itself.
 func (n Node) Working() (names []cluster.LinkName) {
 	for _, l := range n.Links {
-		if l.State.Passed() {
+		if l.works() {
 			names = append(names, l.Name)
 		}
 	}
@@ -112,7 +117,7 @@ func AnyWorks(nodes []Node, name cluster.LinkName) bool {
 
 func firstWorking(nodes []Node, name cluster.LinkName) (Link, bool) {
 	for _, n := range nodes {
-		if i := slices.IndexFunc(n.Links, func(l Link) bool { return l.Name == name && l.State.Passed() }); i >= 0 {
+		if i := slices.IndexFunc(n.Links, func(l Link) bool { return l.Name == name && l.works() }); i >= 0 {
 			return n.Links[i], true
 		}
 	}

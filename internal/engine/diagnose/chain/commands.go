@@ -59,7 +59,9 @@ func configuredProgram(cfg cluster.Config, h cluster.HostFacts, link cluster.Lin
 	case role != "":
 		return cluster.Program{Name: string(role), Unit: n.Component(role).Systemd, Manifest: n.Component(role).StaticPod}
 	case link == cluster.LinkRuntime:
-		return cluster.Program{Unit: h.Node.Kubernetes.Value.Runtime.Value.Unit}
+		if s, known := runtimeOf(h); known {
+			return cluster.Program{Unit: s.Unit}
+		}
 	}
 	return cluster.Program{}
 }

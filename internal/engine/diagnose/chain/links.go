@@ -55,8 +55,10 @@ func judge(cfg cluster.Config, facts cluster.HostFacts, all []cluster.HostFacts)
 	add(cluster.LinkEndpoint, n.API != "", h.endpoint)
 	add(cluster.LinkControllers, n.API != "", h.controllers)
 	add(cluster.LinkPodNetwork, h.observesWorkloads(), h.podNetwork)
-	add(cluster.LinkServices, h.needsServices(), h.services)
-	add(cluster.LinkDNS, h.needsDNS(), h.dns)
+	if w, known := workloadsSeenBy(facts); known { // otherwise the pod network is unknown, and stands for these links
+		add(cluster.LinkServices, h.needsServices(w), func() Link { return h.services(w) })
+		add(cluster.LinkDNS, h.needsDNS(w), func() Link { return h.dns(w) })
+	}
 	add(cluster.LinkDiscovery, h.observesWorkloads() && n.API != "", h.discovery)
 	return links
 }
@@ -75,7 +77,7 @@ func linkFrom(e verdict.Evidence) Link {
 
 // withCrashes judges a link by its programs' last runs too, because one that keeps restarting works in between.
 func (h host) withCrashes(name cluster.LinkName, l Link) Link {
-	for _, p := range h.Node.Setup.Value.Programs {
+	for _, p := range reportedPrograms(h.HostFacts) {
 		switch {
 		case p.Link != name || l.State == Broken && l.Program != "":
 		case p.Crashes > 1:
@@ -91,18 +93,16 @@ func (h host) withCrashes(name cluster.LinkName, l Link) Link {
 
 // isReplacing reports whether the kubelet may still be replacing a static pod whose manifest has changed.
 func (h host) isReplacing(p cluster.Program) bool {
-	return p.Manifest != "" && h.Reached.Value.Clock.Sub(p.Changed) < replacementTime
+	return p.Manifest != "" && h.mayBeRecent(p.Changed, replacementTime)
 }
 
 func (h host) program(link cluster.LinkName) cluster.Program {
-	all := h.Node.Setup.Value.Programs
+	all := reportedPrograms(h.HostFacts)
 	if i := slices.IndexFunc(all, func(p cluster.Program) bool { return p.Link == link }); i >= 0 {
 		return all[i]
 	}
 	return cluster.Program{}
 }
-
-func (h host) uptime(p cluster.Program) time.Duration { return h.Reached.Value.Clock.Sub(p.Since) }
 
 // broken describes a failing program. Its own words come before the symptom.
 func (h host) broken(p cluster.Program, symptom i18n.Text) Link {
@@ -133,11 +133,10 @@ func (h host) broken(p cluster.Program, symptom i18n.Text) Link {
 func lastError(p cluster.Program) string { return strings.TrimSuffix(p.Errors[0], ".") }
 
 func (h host) runtime() Link {
-	answers := h.Node.Kubernetes.Value.Runtime.Value.Answers
-	switch {
+	switch s, known := runtimeOf(h.HostFacts); {
 	case RuntimeIsDown(h.HostFacts):
-		return h.broken(h.program(cluster.LinkRuntime), answers.Explain())
-	case !answers.Value:
+		return h.broken(h.program(cluster.LinkRuntime), s.Answers.Explain())
+	case !known || !isTrue(s.Answers):
 		return Link{State: Unknown}
 	}
 	return h.working("node.kubernetes.runtime.answers")
@@ -148,23 +147,21 @@ func (h host) kubelet() Link {
 	if KubeletIsDown(h.HostFacts) || p.Running() && !p.Problem.IsZero() {
 		return h.broken(p, i18n.Text{})
 	}
-	if isStarting(h.Node.Kubernetes.Value.Kubelet.Value) && !p.Running() {
+	if s, known := kubeletOf(h.HostFacts); known && isStarting(s) && !p.Running() {
 		return Link{State: Unknown}
 	}
-	if name := h.Node.AddressUse.Value.NodeName; name != "" {
-		return Link{State: Broken, Program: p.Name, Why: i18n.Textf("the host is named %s, but the kubelet's certificate is for the node %s", h.Reached.Value.Hostname, name)}
+	info, reached := h.Reached.Get()
+	if use, known := h.Node.AddressUse.Get(); reached && known && use.NodeName != "" {
+		return Link{State: Broken, Program: p.Name, Why: i18n.Textf("the host is named %s, but the kubelet's certificate is for the node %s", info.Hostname, use.NodeName)}
 	}
 	if name := DeletedNode(h.HostFacts); name != "" && h.endpoint().State.Passed() {
 		return Link{State: Broken, Program: p.Name, InAPI: true, Why: i18n.Textf("the Node %s does not exist, and a running kubelet does not register it again", name)}
 	}
-	for _, n := range h.Node.Objects.Value.Nodes.Value {
-		switch {
-		case n.Name != h.node.NodeName() || n.Ready || !h.endpoint().State.Passed():
-		case h.uptime(p) < registrationTime:
+	if n, seen := nodeSeenBy(h.HostFacts, h.node.NodeName()); seen && !n.Ready && h.endpoint().State.Passed() {
+		if h.mayBeRecent(p.Since, registrationTime) {
 			return Link{State: Unknown}
-		default:
-			return h.broken(p, i18n.Textf("the kubelet runs, but its node is NotReady (%s)", n.Why))
 		}
+		return h.broken(p, i18n.Textf("the kubelet runs, but its node is NotReady (%s)", n.Why))
 	}
 	if h.node.API != "" && h.endpoint().State.Passed() {
 		return h.working("node.setup", "node.kubernetes.kubelet", "node.objects.nodes?")
@@ -176,12 +173,13 @@ func (h host) etcd() Link {
 	p := h.program(cluster.LinkEtcd)
 	var evidence verdict.Evidence
 	for _, m := range h.Members {
+		process, known := m.Process.Get()
 		switch response := MemberResponse(m.Live, false); {
 		case response == Serving && p.Problem.IsZero():
 			evidence = append(evidence, verdict.Lookup(m.Name, &m, "live.linearizable")...)
-		case !m.Process.OK:
+		case !known:
 			return Link{State: Unknown}
-		case !m.Process.Value.Running, m.Live.Reason == cluster.ReasonRefused, !p.Problem.IsZero():
+		case !process.Running, m.Live.Reason == cluster.ReasonRefused, !p.Problem.IsZero():
 			return h.broken(p, i18n.Textf("etcd refuses connections"))
 		case response == Unproven, response == Silent && h.apiServer().State.Passed():
 			return Link{State: Unknown}
@@ -194,57 +192,62 @@ func (h host) etcd() Link {
 
 func (h host) apiServer() Link {
 	p, a := h.program(cluster.LinkAPIServer), OwnAPIServer(h.HostFacts)
+	ready, answered := a.Ready.Get()
 	switch response := APIResponse(a); {
 	case !p.Problem.IsZero():
 		return h.broken(p, i18n.Text{})
 	case response == Silent:
 		return h.broken(p, i18n.Textf("%s does not respond", a.URL))
-	case response == Unready:
-		failed := a.Ready.Value.Failed
+	case answered && response == Unready:
+		failed := ready.Failed
 		return h.broken(p, i18n.Textf("the API server is not ready (%s)", strings.Join(failed[:min(len(failed), 3)], ", ")))
-	case response == Unprobed, response == Unproven && !h.Node.Objects.Value.Leases.OK:
+	case response == Unprobed:
 		return Link{State: Unknown}
 	case response == Unproven:
+		if _, known := LeasesSeenBy(h.HostFacts); !known {
+			return Link{State: Unknown}
+		}
 		return h.working("node.objects.leases")
 	}
 	return linkFrom(verdict.Observed(h.Name+": "+a.URL+"/readyz", a.Ready))
 }
 
 func (h host) endpoint() Link {
-	c, obstacle := h.Node.Client, h.endpointObstacle()
+	obstacle := h.endpointObstacle()
 	l := Link{State: Broken, Program: cluster.Kubectl, Obstacle: obstacle}
-	switch {
-	case c.OK && c.Value.Error == "":
+	switch c, known := h.Node.Client.Get(); {
+	case known && c.Error == "":
 		return h.working("node.client")
 	case !obstacle.Why.IsZero():
 		l.Why = i18n.Textf("the endpoint cannot be reached: %s", obstacle.Why)
-	case c.OK:
-		l.Why, l.InAPI = i18n.Textf("requests to %s fail: %s", c.Value.URL, c.Value.Error), c.Value.Unbound || len(c.Value.Webhooks) > 0
+	case known:
+		l.Why, l.InAPI = i18n.Textf("requests to %s fail: %s", c.URL, c.Error), c.Unbound || len(c.Webhooks) > 0
 	default:
-		return Link{State: Unknown, Why: c.Explain()}
+		return Link{State: Unknown, Why: h.Node.Client.Explain()}
 	}
 	return l
 }
 
 func (h host) controllers() Link {
-	objects := h.Node.Objects.Value
-	if lost := objects.LostBindings.Value; len(lost) > 0 {
+	objects, hasObjects := h.Node.Objects.Get()
+	if lost, known := objects.LostBindings.Get(); hasObjects && known && len(lost) > 0 {
 		var names []string
 		for _, b := range lost {
 			names = append(names, b.Name)
 		}
 		return Link{State: Broken, Program: cluster.Kubectl, InAPI: true, Why: i18n.Textf("ClusterRoleBindings that the cluster needs do not exist: %s", strings.Join(names, ", "))}
 	}
-	for _, p := range h.Node.Setup.Value.Programs {
+	for _, p := range reportedPrograms(h.HostFacts) {
 		if p.Link == cluster.LinkControllers && (ControllerIsDown(h.HostFacts, p.Name) || !p.Problem.IsZero()) {
 			return h.broken(p, i18n.Text{})
 		}
 	}
-	if !objects.Leases.OK {
+	leases, known := objects.Leases.Get()
+	if !hasObjects || !known {
 		return Link{State: Unknown, Why: objects.Leases.Explain()}
 	}
 	link := h.working("node.setup", "node.objects.leases", "node.objects.lostBindings?")
-	for _, l := range objects.Leases.Value {
+	for _, l := range leases {
 		why := i18n.Textf("%s does not renew its lease", l.Name)
 		switch LeaseState(h.HostFacts, l, h.all) {
 		case verdict.Failed:
@@ -253,8 +256,8 @@ func (h host) controllers() Link {
 			link = Link{State: Unknown, Why: why}
 		}
 	}
-	for _, p := range h.Node.Setup.Value.Programs {
-		if p.Link == cluster.LinkControllers && h.lacksLease(p.Name) {
+	for _, p := range reportedPrograms(h.HostFacts) {
+		if p.Link == cluster.LinkControllers && h.lacksLease(p.Name, leases) {
 			return Link{State: Unknown, Why: i18n.Textf("%s has no lease", p.Name)}
 		}
 	}
@@ -262,10 +265,10 @@ func (h host) controllers() Link {
 }
 
 // lacksLease reports whether a controller that should take the usual lease has none, and so may never have led.
-func (h host) lacksLease(name string) bool {
+func (h host) lacksLease(name string, leases []cluster.LeaseState) bool {
 	isElected := name == string(cluster.RoleControllerManager) || name == string(cluster.RoleScheduler)
-	usesAnother := slices.ContainsFunc(h.Node.Kubernetes.Value.Running.Value[name].Command, func(arg string) bool {
+	usesAnother := HasArgument(h.HostFacts, name, func(arg string) bool {
 		return arg == NoElection || MayRenameLease(arg)
 	})
-	return isElected && !usesAnother && !slices.ContainsFunc(h.Node.Objects.Value.Leases.Value, func(l cluster.LeaseState) bool { return l.Name == name })
+	return isElected && !usesAnother && !slices.ContainsFunc(leases, func(l cluster.LeaseState) bool { return l.Name == name })
 }

@@ -24,16 +24,16 @@ type Obstacle struct {
 // may have failed only because the other host or its program is down.
 func ObstacleOf(f cluster.Facts, from string, d cluster.Dial) (Obstacle, bool) {
 	target, _ := f.Host(d.Host)
-	network := target.Node.Network.Value
+	network, known := target.Node.Network.Get()
 	blocked := slices.IndexFunc(network.Blocked, func(b cluster.BlockedPort) bool { return b.Address == d.Address })
-	serves := slices.ContainsFunc(target.Members, func(m cluster.MemberFacts) bool { return m.Live.Value.Linearizable.Value })
+	serves := slices.ContainsFunc(target.Members, func(m cluster.MemberFacts) bool { return MemberResponse(m.Live, false) == Serving })
 	switch {
 	case !d.Failed():
 	case d.Result == cluster.DialUnresolved:
 		return unresolved(from, d), true
-	case blocked >= 0:
+	case known && blocked >= 0:
 		return closedBy(d.Host, network.Blocked[blocked]), true
-	case slices.Contains(network.Listening, d.Address):
+	case known && slices.Contains(network.Listening, d.Address):
 		return filtered(from, d, i18n.Textf("%s cannot connect to %s (%s), although %s listens there", from, d.Address, resultText(d), d.Host)), true
 	case serves && d.Port != cluster.PortAPI && d.Result != cluster.DialRefused:
 		return filtered(from, d, i18n.Textf("%s cannot connect to %s (%s), although etcd serves on %s", from, d.Address, resultText(d), d.Host)), true
@@ -78,29 +78,30 @@ func FailsToReachEndpoint(h cluster.HostFacts) bool {
 // endpointObstacle finds what stands between a host and the endpoint. It blames the load balancer only
 // if the host's own API server accepts the same credential.
 func (h host) endpointObstacle() Obstacle {
-	network := h.Node.Network.Value
+	network, known := h.Node.Network.Get()
 	i := slices.IndexFunc(network.Dials, func(d cluster.Dial) bool { return d.Port == cluster.PortEndpoint })
-	if i < 0 || !FailsToReachEndpoint(h.HostFacts) {
+	if !known || i < 0 || !FailsToReachEndpoint(h.HostFacts) {
 		return Obstacle{}
 	}
 	d, blocked := network.Dials[i], slices.IndexFunc(network.Blocked, func(b cluster.BlockedPort) bool { return b.Port == cluster.PortAPI })
-	stopped := slices.IndexFunc(h.Node.Setup.Value.Programs, func(p cluster.Program) bool {
+	programs := reportedPrograms(h.HostFacts)
+	stopped := slices.IndexFunc(programs, func(p cluster.Program) bool {
 		return p.Link == cluster.LinkEndpoint && p.Name != cluster.Kubectl && !p.Running()
 	})
 	o := Obstacle{Host: h.Name, Command: "curl -kv " + cmdline.QuoteShell("https://"+d.Address+"/readyz")}
-	switch {
+	switch client, hasClient := h.Node.Client.Get(); {
 	case d.Result == cluster.DialUnresolved:
 		return unresolved(h.Name, d)
 	case d.Result == cluster.DialOpen && blocked >= 0:
 		return closedBy(h.Name, network.Blocked[blocked])
 	case d.Failed() && stopped >= 0:
-		p := h.Node.Setup.Value.Programs[stopped]
+		p := programs[stopped]
 		why := h.broken(p, i18n.Text{}).Why
 		o.Why, o.Command = i18n.Textf("connections to %s fail (%s), and %s", d.Address, resultText(d), why), LogCommand(p)
 		if h.all != nil && !slices.ContainsFunc(h.all, func(o cluster.HostFacts) bool { return mayHold(o, d.IP) }) {
 			o.Why = i18n.Textf("no node holds the address %s, and %s", d.IP, why)
 		}
-	case h.Node.Client.Value.WorksLocally:
+	case hasClient && client.WorksLocally:
 		o.Advice = i18n.Textf("The API server itself works at %s. Check the load balancer and the firewalls in front of it.", h.node.API)
 	default:
 		return Obstacle{}
@@ -110,5 +111,6 @@ func (h host) endpointObstacle() Obstacle {
 
 // mayHold reports whether a host has an IP address, or its addresses are unknown.
 func mayHold(h cluster.HostFacts, ip string) bool {
-	return !h.Node.Addresses.OK || slices.Contains(h.Node.Addresses.Value, ip)
+	addresses, known := h.Node.Addresses.Get()
+	return !known || slices.Contains(addresses, ip)
 }

@@ -13,7 +13,7 @@ import (
 // host's own view of its programs, which a host without systemd lacks.
 
 func programNamed(h cluster.HostFacts, name string) cluster.Program {
-	all := h.Node.Setup.Value.Programs
+	all := reportedPrograms(h)
 	if i := slices.IndexFunc(all, func(p cluster.Program) bool { return p.Name == name }); i >= 0 {
 		return all[i]
 	}
@@ -22,7 +22,7 @@ func programNamed(h cluster.HostFacts, name string) cluster.Program {
 
 // ServiceRuns reports whether a service has a process, or its socket responds.
 func ServiceRuns(s cluster.ServiceFacts) bool {
-	return s.Process.Value || s.Answers.Value || s.Active == "active" && !s.Process.OK
+	return isTrue(s.Process) || isTrue(s.Answers) || s.Active == "active" && !s.Process.OK
 }
 
 // isStarting reports whether systemd is starting a service, and is not pausing after a crash.
@@ -37,21 +37,24 @@ func ServiceIsDown(s cluster.ServiceFacts) bool {
 
 // RuntimeIsDown reports whether a host's container runtime is known not to run, or not to serve.
 func RuntimeIsDown(h cluster.HostFacts) bool {
-	s := h.Node.Kubernetes.Value.Runtime.Value
-	return ServiceIsDown(s) || s.Answers.OK && !s.Answers.Value
+	s, known := runtimeOf(h)
+	return known && (ServiceIsDown(s) || isFalse(s.Answers))
 }
 
 // KubeletIsDown reports whether a host's kubelet is known not to run, or to exit right after each start.
 func KubeletIsDown(facts cluster.HostFacts) bool {
 	h := host{HostFacts: facts}
-	p, s := h.program(cluster.LinkKubelet), h.Node.Kubernetes.Value.Kubelet.Value
+	p := h.program(cluster.LinkKubelet)
+	s, known := kubeletOf(facts)
 	switch {
 	case p.Running():
-		return p.Fatal && h.uptime(p) < CrashTime
+		return p.Fatal && h.mayBeRecent(p.Since, CrashTime)
+	case !known:
+		return p.Name != "" // it has no process, and nothing shows that it is starting
 	case isStarting(s) && !p.Fatal:
 		return false
 	case p.Name != "":
-		return !s.Answers.Value // otherwise something other than its unit has started it
+		return !isTrue(s.Answers) // otherwise something other than its unit has started it
 	}
 	return ServiceIsDown(s)
 }
@@ -61,20 +64,25 @@ func ControllerIsDown(h cluster.HostFacts, name string) bool {
 	if p := programNamed(h, name); p.Name != "" {
 		return !p.Running()
 	}
-	running := h.Node.Kubernetes.Value.Running
-	_, runs := running.Value[name]
-	return running.OK && !runs
+	processes, known := processesOf(h)
+	_, runs := processes[name]
+	return known && !runs
 }
 
 // DeletedNode returns the name of a host's Node, if the kubelet has had time to register it and the API lacks it.
 func DeletedNode(facts cluster.HostFacts) string {
-	h, name, nodes := host{HostFacts: facts}, facts.Node.Setup.Value.NodeName, facts.Node.Objects.Value.Nodes
-	kubelet := h.program(cluster.LinkKubelet)
-	exists := slices.ContainsFunc(nodes.Value, func(n cluster.NodeState) bool { return n.Name == name })
-	if !nodes.OK || exists || !kubelet.Running() || h.uptime(kubelet) < registrationTime {
+	setup, hasSetup := facts.Node.Setup.Get()
+	nodes, hasNodes := NodesSeenBy(facts)
+	if !hasSetup || !hasNodes {
 		return ""
 	}
-	return name
+	h := host{HostFacts: facts}
+	kubelet := h.program(cluster.LinkKubelet)
+	exists := slices.ContainsFunc(nodes, func(n cluster.NodeState) bool { return n.Name == setup.NodeName })
+	if exists || !kubelet.Running() || h.mayBeRecent(kubelet.Since, registrationTime) {
+		return ""
+	}
+	return setup.NodeName
 }
 
 // NoElection is the flag with which the controller manager or the scheduler takes no lease.
@@ -87,10 +95,14 @@ func MayRenameLease(arg string) bool {
 
 // LeaseState judges a leader's lease as a host has seen it. It is Unknown while another instance may still take over.
 func LeaseState(facts cluster.HostFacts, l cluster.LeaseState, all []cluster.HostFacts) verdict.Outcome {
-	h, age := host{HostFacts: facts}, LeaseAge(facts.Node.Objects.Value, l, all)-ExtraLeaseTime(l)
-	elects := !slices.Contains(h.Node.Kubernetes.Value.Running.Value[l.Name].Command, NoElection)
+	seen, known := LeasesSeenBy(facts)
+	if !known {
+		return verdict.Unknown
+	}
+	h, age, takeover := host{HostFacts: facts}, seen.Age(l, all)-ExtraLeaseTime(l), TakeoverTime+ExtraLeaseTime(l)
+	elects := !HasArgument(facts, l.Name, func(arg string) bool { return arg == NoElection })
 	own, api := programNamed(facts, l.Name), h.program(cluster.LinkAPIServer)
-	hadTime := own.Running() && api.Running() && min(h.uptime(own), h.uptime(api)) > TakeoverTime+ExtraLeaseTime(l)
+	hadTime := own.Running() && api.Running() && !h.mayBeRecent(own.Since, takeover) && !h.mayBeRecent(api.Since, takeover)
 	switch {
 	case !elects || l.Renewed.IsZero() || age <= TakeoverTime:
 		return verdict.Passed
@@ -105,14 +117,18 @@ func ExtraLeaseTime(l cluster.LeaseState) time.Duration {
 	return max(0, 2*time.Duration(l.Seconds)*time.Second-TakeoverTime)
 }
 
-// LeaseAge returns the age of a lease in seen. Clocks may differ, so it prefers what the holder's own host saw.
-func LeaseAge(seen cluster.APIObjects, l cluster.LeaseState, all []cluster.HostFacts) time.Duration {
+// Age returns the age of one of the leases. Clocks may differ, so it prefers what the holder's own host saw.
+func (seen Leases) Age(l cluster.LeaseState, all []cluster.HostFacts) time.Duration {
 	for _, h := range all {
-		own := h.Node.Objects.Value
-		i := slices.IndexFunc(own.Leases.Value, func(o cluster.LeaseState) bool { return o.Name == l.Name && o.Holder == l.Holder })
-		if i >= 0 && strings.HasPrefix(l.Holder, h.Reached.Value.Hostname+"_") {
-			return own.LeasesAt.Sub(own.Leases.Value[i].Renewed)
+		info, reached := h.Reached.Get()
+		own, known := LeasesSeenBy(h)
+		if !reached || !known {
+			continue
+		}
+		i := slices.IndexFunc(own.All, func(o cluster.LeaseState) bool { return o.Name == l.Name && o.Holder == l.Holder })
+		if i >= 0 && strings.HasPrefix(l.Holder, info.Hostname+"_") {
+			return own.At.Sub(own.All[i].Renewed)
 		}
 	}
-	return seen.LeasesAt.Sub(l.Renewed)
+	return seen.At.Sub(l.Renewed)
 }

@@ -28,12 +28,12 @@ const (
 
 // MemberResponse judges a member. If hasQuorum says that another member is Serving, following a leader will do.
 func MemberResponse(live cluster.Known[cluster.LiveMember], hasQuorum bool) Response {
-	switch {
-	case !live.OK:
+	switch m, responds := live.Get(); {
+	case !responds:
 		return Silent
-	case live.Value.Linearizable.OK && live.Value.Linearizable.Value:
+	case isTrue(m.Linearizable):
 		return Serving
-	case live.Value.Learner, hasQuorum && live.Value.Leader != 0:
+	case m.Learner, hasQuorum && m.Leader != 0:
 		return Unproven
 	}
 	return Unready
@@ -41,14 +41,14 @@ func MemberResponse(live cluster.Known[cluster.LiveMember], hasQuorum bool) Resp
 
 // APIResponse judges an API server by a probe.
 func APIResponse(a cluster.APIServer) Response {
-	switch {
-	case a.Ready.OK && a.Ready.Value.OK:
+	switch ready, known := a.Ready.Get(); {
+	case known && ready.OK:
 		return Serving
 	case a.Layer == "":
 		return Unprobed
 	case a.Layer != cluster.LayerHTTP:
 		return Silent
-	case a.Ready.OK:
+	case known:
 		return Unready
 	}
 	return Unproven

@@ -13,33 +13,43 @@ import (
 
 // The functions in this file judge the links that pods need beyond the control plane.
 
-func (h host) workloads() cluster.Known[cluster.Workloads] { return h.Node.Objects.Value.Workloads }
+// observers returns the facts of this host, and of the others if they are known.
+func (h host) observers() []cluster.HostFacts {
+	return append([]cluster.HostFacts{h.HostFacts}, h.all...)
+}
 
 // observesWorkloads is false for a host without a kubelet, and while no host can use the API.
 func (h host) observesWorkloads() bool {
-	usesAPI := func(f cluster.HostFacts) bool { return f.Node.Client.OK && f.Node.Client.Value.Error == "" }
-	couldNotAsk := h.Node.Objects.Why != "" && h.program(cluster.LinkKubelet).Name != "" && slices.ContainsFunc(h.all, usesAPI)
-	return h.workloads().OK || h.workloads().Why != "" || couldNotAsk
+	if objects, known := h.Node.Objects.Get(); known {
+		return objects.Workloads.OK || objects.Workloads.Why != ""
+	}
+	return h.Node.Objects.Why != "" && h.program(cluster.LinkKubelet).Name != "" && slices.ContainsFunc(h.all, usesAPI)
+}
+
+func usesAPI(h cluster.HostFacts) bool {
+	c, known := h.Node.Client.Get()
+	return known && c.Error == ""
 }
 
 // workingForPods returns a link for pods that has shown no fault.
 func (h host) workingForPods() Link { return h.working("node.objects.workloads") }
 
 // hasServices reports whether the cluster relies on Services. One without a Service proxy does not.
-func (h host) hasServices() bool {
-	works := func(f cluster.HostFacts) bool { return f.Node.Objects.Value.Workloads.Value.ServiceIP.Succeeded() }
-	return h.workloads().Value.DNSService != "" || works(h.HostFacts) || slices.ContainsFunc(h.all, works)
+func (h host) hasServices(w cluster.Workloads) bool {
+	return w.DNSService != "" || anyHasSeen(h.observers(), func(seen cluster.Workloads) bool { return seen.ServiceIP.Succeeded() })
 }
 
-func (h host) needsServices() bool { return h.workloads().Value.HasPods && h.hasServices() }
+func (h host) needsServices(w cluster.Workloads) bool { return w.HasPods && h.hasServices(w) }
 
-func (h host) needsDNS() bool {
-	w := h.workloads().Value
+func (h host) needsDNS(w cluster.Workloads) bool {
 	handsOutAddress := w.DNS.Address != "" && (w.UsesPodNetwork || w.HasPods && w.DNSService != "")
-	return h.hasServices() && (handsOutAddress || w.DNS.Address != "" && lacksDNSPods(w))
+	return h.hasServices(w) && (handsOutAddress || w.DNS.Address != "" && lacksDNSPods(w))
 }
 
-func lacksDNSPods(w cluster.Workloads) bool { return w.DNSPods.OK && len(w.DNSPods.Value) == 0 }
+func lacksDNSPods(w cluster.Workloads) bool {
+	pods, known := w.DNSPods.Get()
+	return known && len(pods) == 0
+}
 
 // brokenForPods describes a failure on this node. Its kubelet stands for the node's setup.
 func (h host) brokenForPods(why i18n.Text) Link {
@@ -47,17 +57,18 @@ func (h host) brokenForPods(why i18n.Text) Link {
 }
 
 func (h host) podNetwork() Link {
-	if !h.Node.Objects.OK {
+	objects, known := h.Node.Objects.Get()
+	if !known {
 		return Link{State: Unknown, Why: h.Node.Objects.Explain()}
 	}
-	if !h.workloads().OK {
-		return Link{State: Unknown, Why: h.workloads().Explain()}
+	w, known := objects.Workloads.Get()
+	if !known {
+		return Link{State: Unknown, Why: objects.Workloads.Explain()}
 	}
-	w, name := h.workloads().Value, h.node.NodeName()
 	if w.DropsForwarded {
 		return h.brokenForPods(i18n.Textf("pods cannot send packets to other nodes, because net/ipv4/ip_forward is 0"))
 	}
-	l := h.nodeNetwork(name, append([]cluster.HostFacts{h.HostFacts}, h.all...), w.Sandboxes)
+	l := h.nodeNetwork(h.node.NodeName(), h.observers(), w.Sandboxes)
 	if l.State == Broken {
 		l.Program = h.program(cluster.LinkKubelet).Name
 	}
@@ -71,14 +82,12 @@ func (h host) podNetwork() Link {
 	if w.DNS.Succeeded() && w.FromPods.Error != "" {
 		l = h.brokenForPods(i18n.Textf("DNS responds to the node, but the queries of its pods are lost (%s)", w.FromPods.Error))
 		l.Unforwarded = true
-		return h.unlessFiltered(l)
+		return h.unlessFiltered(l, w.FromPods)
 	}
-	for _, r := range w.DNSPods.Value {
-		if w.HasPods && r.Error != "" && r.Node != "" && isReady(h.HostFacts, r.Node) {
-			l = h.brokenForPods(i18n.Textf("the ready pod %s on %s cannot be reached (%s)", r.Address, r.Node, r.Error))
-			l.Peer = r.Node
-			return h.unlessFiltered(l)
-		}
+	if r, found := h.unreachableDNSPod(w); found {
+		l = h.brokenForPods(i18n.Textf("the ready pod %s on %s cannot be reached (%s)", r.Address, r.Node, r.Error))
+		l.Peer = r.Node
+		return h.unlessFiltered(l, w.FromPods)
 	}
 	if w.SandboxesUnknown != "" {
 		return Link{State: Unknown, Why: i18n.Textf("a pod has no sandbox, and the kubelet's log cannot be read: %s", w.SandboxesUnknown)}
@@ -90,9 +99,18 @@ func (h host) podNetwork() Link {
 	return l
 }
 
+// unreachableDNSPod returns a failed request to a DNS pod on a Ready node. A node without pods need not have routes to any.
+func (h host) unreachableDNSPod(w cluster.Workloads) (cluster.NodeRequest, bool) {
+	pods, known := w.DNSPods.Get()
+	i := slices.IndexFunc(pods, func(r cluster.NodeRequest) bool { return r.Error != "" && isReady(h.HostFacts, r.Node) })
+	if !known || !w.HasPods || i < 0 {
+		return cluster.NodeRequest{}, false
+	}
+	return pods[i], true
+}
+
 // unlessFiltered returns a broken link, unless a network policy may have stopped the request. Then only pods can show that it works.
-func (h host) unlessFiltered(broken Link) Link {
-	fromPods := h.workloads().Value.FromPods
+func (h host) unlessFiltered(broken Link, fromPods cluster.NodeRequest) Link {
 	switch {
 	case !h.hasPolicies():
 		return broken
@@ -105,11 +123,7 @@ func (h host) unlessFiltered(broken Link) Link {
 
 // hasPolicies reports whether DNS has ready pods, and a network policy may keep nodes or other pods from reaching them.
 func (h host) hasPolicies() bool {
-	return slices.ContainsFunc(append([]cluster.HostFacts{h.HostFacts}, h.all...), func(f cluster.HostFacts) bool { return f.Node.Objects.Value.Workloads.Value.HasPolicies })
-}
-
-func isReady(h cluster.HostFacts, node string) bool {
-	return slices.ContainsFunc(h.Node.Objects.Value.Nodes.Value, func(n cluster.NodeState) bool { return n.Name == node && n.Ready })
+	return anyHasSeen(h.observers(), func(w cluster.Workloads) bool { return w.HasPolicies })
 }
 
 // nodeNetwork judges a node's pod network by its add-on, as any of the hosts has seen that, and by its sandboxes.
@@ -117,11 +131,9 @@ func (h host) nodeNetwork(node string, hosts []cluster.HostFacts, sandboxes []cl
 	if pod, found := failingAddOn(hosts, cluster.LinkPodNetwork, node); found {
 		return Link{State: Broken, Why: describe(pod), Pod: pod.Pod}
 	}
-	for _, seen := range hosts {
-		for _, n := range seen.Node.Objects.Value.Nodes.Value {
-			if n.Name == node && n.NoNetwork != "" {
-				return Link{State: Broken, InAPI: true, Why: i18n.Textf("its Node has the condition NetworkUnavailable, so no pod is scheduled there (%s)", n.NoNetwork)}
-			}
+	for _, from := range hosts {
+		if n, seen := nodeSeenBy(from, node); seen && n.NoNetwork != "" {
+			return Link{State: Broken, InAPI: true, Why: i18n.Textf("its Node has the condition NetworkUnavailable, so no pod is scheduled there (%s)", n.NoNetwork)}
 		}
 	}
 	i := slices.IndexFunc(sandboxes, func(f cluster.SandboxFailure) bool { return f.Node == node })
@@ -137,16 +149,17 @@ func (h host) nodeNetwork(node string, hosts []cluster.HostFacts, sandboxes []cl
 }
 
 // reachedByOthers judges a node's pod network by the connections of other nodes to its pods. One that succeeds is enough.
+// It also passes if there was none, which only [WithUnreached] tells apart.
 func (h host) reachedByOthers(node string, hosts []cluster.HostFacts) Link {
 	l := h.workingForPods()
 	for _, from := range hosts {
-		w := from.Node.Objects.Value.Workloads.Value
+		w, known := workloadsSeenBy(from)
 		i := slices.IndexFunc(w.OtherPods, func(r cluster.NodeRequest) bool { return r.Node == node })
-		if i < 0 || !isReady(from, node) {
+		if !known || i < 0 || !isReady(from, node) {
 			continue
 		}
 		r := w.OtherPods[i]
-		if r.Succeeded() || slices.ContainsFunc(w.DNSPods.Value, func(dns cluster.NodeRequest) bool { return dns.Node == node && dns.Succeeded() }) {
+		if slices.ContainsFunc(requestsToPods(w), func(to cluster.NodeRequest) bool { return to.Node == node && to.Succeeded() }) {
 			return h.workingForPods()
 		}
 		reachesNone := len(w.OtherPods) > 1 && !slices.ContainsFunc(w.OtherPods, cluster.NodeRequest.Succeeded)
@@ -163,7 +176,11 @@ func (h host) reachedByOthers(node string, hosts []cluster.HostFacts) Link {
 
 func failingAddOn(hosts []cluster.HostFacts, link cluster.LinkName, node string) (cluster.AddOnPod, bool) {
 	for _, h := range hosts {
-		for _, p := range h.Node.Objects.Value.Workloads.Value.AddOns {
+		w, known := workloadsSeenBy(h)
+		if !known {
+			continue
+		}
+		for _, p := range w.AddOns {
 			if p.Link == link && p.Node == node && p.Failure != "" && isReady(h, node) {
 				return p, true
 			}
@@ -183,9 +200,9 @@ func describe(p cluster.AddOnPod) i18n.Text {
 }
 
 // withAddOn adds what the pods of a link's add-on say about its failure.
-func (h host) withAddOn(l Link, names ...cluster.LinkName) Link {
+func (h host) withAddOn(l Link, addOns []cluster.AddOnPod, names ...cluster.LinkName) Link {
 	for _, name := range names {
-		for _, p := range h.workloads().Value.AddOns {
+		for _, p := range addOns {
 			if p.Link == name && p.Failure+p.Error != "" && (name == cluster.LinkDNS || p.Node == h.node.NodeName()) {
 				l.Why, l.Pod = i18n.Textf("%s; %s", l.Why, describe(p)), p.Pod
 				l.NeedsAPI = logscan.FailsAtAPI(p.Error) || l.NeedsAPI && p.Failure == ""
@@ -196,21 +213,21 @@ func (h host) withAddOn(l Link, names ...cluster.LinkName) Link {
 	return l
 }
 
-func (h host) services() Link {
-	if r := h.workloads().Value.ServiceIP; r.Error != "" {
+func (h host) services(w cluster.Workloads) Link {
+	if r := w.ServiceIP; r.Error != "" {
 		l := h.brokenForPods(i18n.Textf("Services cannot be reached (%s: %s)", r.Address, r.Error))
 		l.Error, l.NeedsAPI = r.Address+": "+r.Error, true
 		if logscan.MissingName(r.Error) != "" { // the proxy has delivered the connection
 			return l
 		}
-		return h.withAddOn(l, cluster.LinkServices, cluster.LinkPodNetwork) // some network plugins replace the proxy
+		return h.withAddOn(l, w.AddOns, cluster.LinkServices, cluster.LinkPodNetwork) // some network plugins replace the proxy
 	}
 	return h.serviceProxy()
 }
 
 // serviceProxy judges the proxy's pod. The rules that it has left behind keep working, but no longer follow the Services.
 func (h host) serviceProxy() Link {
-	pod, found := failingAddOn(append([]cluster.HostFacts{h.HostFacts}, h.all...), cluster.LinkServices, h.node.NodeName())
+	pod, found := failingAddOn(h.observers(), cluster.LinkServices, h.node.NodeName())
 	if !found {
 		return h.workingForPods()
 	}
@@ -219,8 +236,7 @@ func (h host) serviceProxy() Link {
 	return l
 }
 
-func (h host) dns() Link {
-	w := h.workloads().Value
+func (h host) dns(w cluster.Workloads) Link {
 	var why i18n.Text
 	switch {
 	case w.DNS.Succeeded():
@@ -236,20 +252,22 @@ func (h host) dns() Link {
 	default:
 		why = i18n.Textf("DNS does not work at %s (%s)", w.DNS.Address, w.DNS.Error)
 	}
-	l := h.withAddOn(h.brokenForPods(why), cluster.LinkDNS)
+	l := h.withAddOn(h.brokenForPods(why), w.AddOns, cluster.LinkDNS)
 	l.Error = w.DNS.Address + ": " + w.DNS.Error
 	// Without a word from its pods, they may only be starting, or short of CPU.
 	l.Pending, l.Steady = l.Pod == "" && w.DNSService != "", !h.mayBeStartingDNS()
-	return h.unlessFiltered(l)
+	return h.unlessFiltered(l, w.FromPods)
 }
 
 // mayBeStartingDNS reports whether a DNS pod is starting, or the API may not show that yet.
 func (h host) mayBeStartingDNS() bool {
 	const statusTime = time.Minute // after a boot, a kubelet needs that long to restart its pods and report them
-	return slices.ContainsFunc(append([]cluster.HostFacts{h.HostFacts}, h.all...), func(f cluster.HostFacts) bool {
+	mayHaveBooted := slices.ContainsFunc(h.observers(), func(f cluster.HostFacts) bool {
 		seen := host{HostFacts: f}
-		return seen.uptime(seen.program(cluster.LinkKubelet)) < statusTime ||
-			slices.ContainsFunc(seen.workloads().Value.AddOns, func(p cluster.AddOnPod) bool { return p.Link == cluster.LinkDNS && p.Starting })
+		return seen.mayBeRecent(seen.program(cluster.LinkKubelet).Since, statusTime)
+	})
+	return mayHaveBooted || anyHasSeen(h.observers(), func(w cluster.Workloads) bool {
+		return slices.ContainsFunc(w.AddOns, func(p cluster.AddOnPod) bool { return p.Link == cluster.LinkDNS && p.Starting })
 	})
 }
 
@@ -258,11 +276,15 @@ func wrongDNS(given cluster.NodeRequest, service, working string) i18n.Text {
 }
 
 func (h host) discovery() Link {
-	switch unavailable := h.Node.Objects.Value.Unavailable; {
-	case !unavailable.OK:
-		return Link{State: Unknown, Why: unavailable.Explain()}
-	case unavailable.Value.Count > 0:
-		return Link{State: Broken, Why: i18n.Textf("API discovery fails, because an aggregated API is unavailable: %s", unavailable.Value.First[0])}
+	objects, known := h.Node.Objects.Get()
+	if !known {
+		return Link{State: Unknown} // the pod network says why
+	}
+	switch unavailable, known := objects.Unavailable.Get(); {
+	case !known:
+		return Link{State: Unknown, Why: objects.Unavailable.Explain()}
+	case unavailable.Count > 0:
+		return Link{State: Broken, Why: i18n.Textf("API discovery fails, because an aggregated API is unavailable: %s", unavailable.First[0])}
 	}
 	return h.working("node.objects.unavailable")
 }
@@ -270,16 +292,13 @@ func (h host) discovery() Link {
 // unlistedNodes returns the chains of the nodes that are not among the hosts, if the API shows them to fail.
 func unlistedNodes(f cluster.Facts) (nodes []Node) {
 	seen := map[string]bool{}
-	for _, n := range f.Config.Kubernetes.Nodes {
-		seen[n.NodeName()], seen[n.Host] = true, true
-	}
 	for _, h := range f.Hosts {
-		for _, n := range h.Node.Objects.Value.Nodes.Value {
-			if seen[n.Name] || !n.Ready {
+		for _, name := range readyUnlistedSeenBy(f.Config, h) {
+			if seen[name] {
 				continue
 			}
-			if l, fails := unlistedLink(h, f.Hosts, n.Name); fails {
-				nodes, seen[n.Name] = append(nodes, Node{Host: n.Name, Links: []Link{l}, Unlisted: true}), true
+			if l, fails := unlistedLink(h, f.Hosts, name); fails {
+				nodes, seen[name] = append(nodes, Node{Host: name, Links: []Link{l}, Unlisted: true}), true
 			}
 		}
 	}
@@ -288,15 +307,19 @@ func unlistedNodes(f cluster.Facts) (nodes []Node) {
 
 // unlistedLink returns the first link of another node that a host has seen to fail.
 func unlistedLink(h cluster.HostFacts, hosts []cluster.HostFacts, node string) (Link, bool) {
-	w := h.Node.Objects.Value.Workloads.Value
-	if l := (host{HostFacts: h}).nodeNetwork(node, hosts, w.Sandboxes); l.State == Broken || l.Pending {
+	var sandboxes []cluster.SandboxFailure
+	w, known := workloadsSeenBy(h)
+	if known { // otherwise its Node, or another host, may still show a failure
+		sandboxes = w.Sandboxes
+	}
+	if l := (host{HostFacts: h}).nodeNetwork(node, hosts, sandboxes); l.State == Broken || l.Pending {
 		l.Name = cluster.LinkPodNetwork
 		return l, true
 	}
 	if pod, found := failingAddOn(hosts, cluster.LinkServices, node); found {
 		return Link{Name: cluster.LinkServices, State: Broken, Why: describe(pod), Pod: pod.Pod}, true
 	}
-	if i := slices.IndexFunc(w.OtherDNS, func(r cluster.NodeRequest) bool { return r.Node == node }); i >= 0 {
+	if i := slices.IndexFunc(w.OtherDNS, func(r cluster.NodeRequest) bool { return r.Node == node }); known && i >= 0 {
 		return Link{Name: cluster.LinkDNS, State: Broken, Why: wrongDNS(w.OtherDNS[i], w.DNSService, w.DNS.Address)}, true
 	}
 	return Link{}, false
