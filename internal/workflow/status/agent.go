@@ -31,10 +31,10 @@ func checkAgent(ctx context.Context, cfg cluster.Config, configPath string, last
 		}
 		return checkLocalAgent(cfg, protect.AgentConfigOf(cfg, configPath), lastBackup), nil
 	})
-	if !c.OK {
-		c.Value = unknownAgent(c.Explain())
+	if check, known := c.Get(); known {
+		return &Agent{check}
 	}
-	return &Agent{c.Value}
+	return &Agent{unknownAgent(c.Explain())}
 }
 
 func checkDeployment(ctx context.Context, api cluster.Node) (Check, error) {

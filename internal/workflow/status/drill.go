@@ -30,11 +30,12 @@ func readDrill(ctx context.Context, v *backup.Vault, name string) (last drill.Re
 
 func checkDrill(last cluster.Known[drill.Record], down []string, now time.Time) Drill {
 	const history = "salvor backup drill --history"
-	r := last.Value
+	r, known := last.Get()
+	if !known {
+		return Drill{Check: unknown(last.Explain(), history)}
+	}
 	d, ago := Drill{At: r.At}, age(r.At, now)
 	switch {
-	case !last.OK:
-		d.Check = unknown(last.Explain(), history)
 	case r.At.IsZero() && len(down) > 0:
 		d.Check = unknownOn(down)
 	case r.At.IsZero():

@@ -54,8 +54,14 @@ func checkHealth(o workflow.Observation) Health {
 // provider deletes the Node objects of lost instances, so the diagnosis may have no finding.
 func checkManagedNodes(f cluster.Facts) Check {
 	h, _ := f.Host(cluster.ManagedHost)
-	nodes := h.Node.Objects.Value.Nodes
-	if nodes.OK && !slices.ContainsFunc(nodes.Value, func(n cluster.NodeState) bool { return n.Ready }) {
+	objects, known := h.Node.Objects.Get()
+	if !known {
+		return unknown(h.Node.Objects.Explain(), nextDiagnose)
+	}
+	switch nodes, known := objects.Nodes.Get(); {
+	case !known:
+		return unknown(i18n.Textf("the nodes could not be read: %s", objects.Nodes.Explain()), nextDiagnose)
+	case !slices.ContainsFunc(nodes, func(n cluster.NodeState) bool { return n.Ready }):
 		return problem(i18n.Textf("no node is ready: check the provider's node groups"), diagnose.Command{Verb: diagnose.VerbNodes}.String())
 	}
 	return notApplicable(i18n.Text{})
@@ -65,17 +71,19 @@ func checkManagedNodes(f cluster.Facts) Check {
 // diagnosis accepts come first.
 func liveMember(o workflow.Observation) cluster.Known[cluster.LiveMember] {
 	var all, own []cluster.LiveMember
+	lineage, hasLineage := o.Diagnosis.ClusterID.Get()
 	for _, h := range o.Facts.Hosts {
 		for _, m := range h.Members {
-			if !m.Live.OK {
+			live, responds := m.Live.Get()
+			if !responds {
 				continue
 			}
-			all = append(all, m.Live.Value)
+			all = append(all, live)
 			separate := slices.ContainsFunc(o.Diagnosis.Members, func(s diagnose.MemberState) bool {
 				return s.Name == m.Name && s.Embedded && s.State == cluster.StateOtherCluster
 			})
-			if m.Live.Value.ClusterID == o.Diagnosis.ClusterID.Value && !separate {
-				own = append(own, m.Live.Value)
+			if hasLineage && live.ClusterID == lineage && !separate {
+				own = append(own, live)
 			}
 		}
 	}
@@ -91,8 +99,11 @@ func liveMember(o workflow.Observation) cluster.Known[cluster.LiveMember] {
 // identity returns as much as is known of the cluster that the members hold.
 func identity(o workflow.Observation) catalog.Cluster {
 	c := catalog.Cluster{Name: o.Facts.Config.Cluster, KubeSystemUID: selection.FoundIdentity(o.Facts).KubeSystemUID}
-	if live := liveMember(o); live.OK {
-		c.ID, c.KubeSystemUID = live.Value.ClusterID.String(), cmp.Or(live.Value.KubeSystemUID.Value, c.KubeSystemUID)
+	if live, responds := liveMember(o).Get(); responds {
+		c.ID = live.ClusterID.String()
+		if uid, known := live.KubeSystemUID.Get(); known {
+			c.KubeSystemUID = uid
+		}
 	}
 	return c
 }

@@ -21,16 +21,18 @@ func readLog(ctx context.Context, v *backup.Vault, name string, live cluster.Kno
 	byClock := within(ctx, func() ([]raftlog.Status, error) {
 		return v.LogStatus(ctx, name, cluster.UnknownLike[cluster.LiveMember](live))
 	})
-	if !live.OK {
+	member, responds := live.Get()
+	targets, known := byClock.Get()
+	if !responds || !known {
 		return byClock
 	}
 	var behind, misleading bool
-	for i, s := range byClock.Value {
+	for i, s := range targets { // byClock shares them
 		behind = behind || s.State != raftlog.UpToDate
 		if s.Last > 0 {
-			byClock.Value[i].Why, byClock.Value[i].WhyText = "", i18n.Text{} // it says that no member responded
-			datedAhead := s.BehindSeconds == 0 && s.Last < live.Value.AppliedIndex
-			misleading = misleading || datedAhead || !s.Timeline.Of(live.Value.ClusterID.String())
+			targets[i].Why, targets[i].WhyText = "", i18n.Text{} // it says that no member responded
+			datedAhead := s.BehindSeconds == 0 && s.Last < member.AppliedIndex
+			misleading = misleading || datedAhead || !s.Timeline.Of(member.ClusterID.String())
 		}
 	}
 	if !behind && !misleading {
@@ -58,7 +60,9 @@ func checkConfiguredLog(ctx context.Context, v *backup.Vault, cfg cluster.Config
 	}
 	live := liveMember(observed())
 	targets := readLog(ctx, v, cfg.Cluster, live, timeout)
-	if !configured && targets.OK && len(down) == 0 && !slices.ContainsFunc(targets.Value, func(s raftlog.Status) bool { return s.Last > 0 }) {
+	all, known := targets.Get()
+	isEmpty := known && len(down) == 0 && !slices.ContainsFunc(all, func(s raftlog.Status) bool { return s.Last > 0 })
+	if !configured && isEmpty {
 		return Log{Check: remark(i18n.Textf("none on the targets in salvor.yaml"), nextProtect)}
 	}
 	return checkLog(targets, live.OK, down)
@@ -66,10 +70,11 @@ func checkConfiguredLog(ctx context.Context, v *backup.Vault, cfg cluster.Config
 
 // checkLog reports the worst target. live is false if no member responded.
 func checkLog(targets cluster.Known[[]raftlog.Status], live bool, down []string) Log {
-	if !targets.OK {
+	states, known := targets.Get()
+	if !known {
 		return Log{Check: unknown(targets.Explain(), nextVault)}
 	}
-	byLag := slices.SortedStableFunc(slices.Values(targets.Value), func(a, b raftlog.Status) int { return cmp.Compare(b.BehindSeconds, a.BehindSeconds) })
+	byLag := slices.SortedStableFunc(slices.Values(states), func(a, b raftlog.Status) int { return cmp.Compare(b.BehindSeconds, a.BehindSeconds) })
 	var all []Check
 	for _, s := range byLag {
 		all = append(all, checkTargetLog(s, live))
@@ -84,7 +89,7 @@ func checkLog(targets cluster.Known[[]raftlog.Status], live bool, down []string)
 	if len(all) == 0 {
 		return Log{Check: problem(i18n.Textf("no target receives the log"), nextVault)}
 	}
-	return Log{worst(all...), targets.Value}
+	return Log{worst(all...), states}
 }
 
 // Lag returns the lag of the slowest target. It is not known if nothing is being shipped.

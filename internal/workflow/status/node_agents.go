@@ -39,31 +39,40 @@ func readAgents(ctx context.Context, fleet *rpc.Fleet, facts cluster.Facts) []no
 	})
 }
 
-// checkAgents checks that the agents run, and have the version of this program. It returns nil if no host has one.
+// checkAgents checks that the agents run, and have the version of this program. It returns nil if no host has one,
+// and at least one that would need it has said so.
 func checkAgents(all []nodeAgent, version string) *Agent {
-	anyInstalled := slices.ContainsFunc(all, func(a nodeAgent) bool { return a.service.Value.Installed })
+	var anyInstalled bool
 	var stopped, missing, unread, outdated []string
 	var running verdict.Evidence
 	for _, a := range all {
-		switch s := a.service.Value; {
+		s, known := a.service.Get()
+		if !known {
+			if a.expected {
+				unread = append(unread, a.host)
+			}
+			continue
+		}
+		anyInstalled = anyInstalled || s.Installed
+		switch {
 		case s.Running && s.Version != version:
 			outdated = append(outdated, a.host)
 		case s.Running:
 			running = append(running, verdict.Observed(a.host+": agent", a.service)...)
 		case s.Installed:
 			stopped = append(stopped, a.host)
-		case a.expected && !a.service.OK:
-			unread = append(unread, a.host)
-		case a.expected && anyInstalled:
+		case a.expected:
 			missing = append(missing, a.host)
 		}
 	}
+	noneFound := !anyInstalled && len(running)+len(outdated) == 0
+	noneAnswered := len(unread) > 0 && len(missing) == 0
 	switch {
-	case !anyInstalled && len(running)+len(outdated) == 0:
+	case noneFound && !noneAnswered:
 		return nil
 	case len(stopped) > 0:
 		return &Agent{problem(i18n.Textf("not running on %s", strings.Join(stopped, ", ")), nextProtect)}
-	case len(missing) > 0:
+	case len(missing) > 0 && anyInstalled:
 		return &Agent{problem(i18n.Textf("not installed on %s", strings.Join(missing, ", ")), nextProtect)}
 	case len(unread) > 0:
 		return &Agent{Check{State: Unknown, Text: i18n.Textf("unknown on %s", strings.Join(unread, ", ")), Next: nextDiagnose}}

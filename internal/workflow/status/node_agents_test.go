@@ -20,6 +20,7 @@ func TestAgentsMustRunThisVersion(t *testing.T) {
 		"unknown: unknown on b":                       {old, {}, good},
 		"remark: outdated on a: the version is not 2": {old, good, good},
 		"ok: 2 are running, and up to date":           {none, inPod, inPod},
+		"unknown: unknown on a, b, c":                 {{}, {}, {}},
 		"":                                            {none, {}, none},
 	} {
 		var all []nodeAgent

@@ -86,8 +86,8 @@ func serverPlacement(cfg cluster.Config, facts cluster.Facts, names []string) pl
 	}
 	isLoopback := slices.ContainsFunc(names, func(n string) bool { return n == "localhost" || net.ParseIP(n).IsLoopback() })
 	for _, h := range cfg.ControlPlanes().Hosts {
-		seen, _ := facts.Host(h.Name)
-		runsHere := slices.ContainsFunc(names, func(n string) bool { return n == h.Name || slices.Contains(seen.Node.Addresses.Value, n) })
+		addresses := addressesOf(cfg, facts, h.Name)
+		runsHere := slices.ContainsFunc(names, func(n string) bool { return n == h.Name || slices.Contains(addresses, n) })
 		if isLoopback {
 			runsHere = !cfg.IsRemote(h.Name)
 		}
@@ -96,6 +96,19 @@ func serverPlacement(cfg cluster.Config, facts cluster.Facts, names []string) pl
 		}
 	}
 	return placement{withEtcd: No}
+}
+
+// addressesOf returns a host's addresses. If they were not observed, the one in salvor.yaml stands for them, so that
+// a server does not appear to be outside the nodes just because its host is down.
+func addressesOf(cfg cluster.Config, facts cluster.Facts, host string) []string {
+	seen, _ := facts.Host(host)
+	if addresses, known := seen.Node.Addresses.Get(); known {
+		return addresses
+	}
+	if own := cfg.OwnAddress(host); own != "" {
+		return []string{own}
+	}
+	return nil
 }
 
 // storageHost returns the name or address of a storage server, with an SSH alias resolved.

@@ -48,13 +48,14 @@ func readQuarantine(ctx context.Context, fleet *rpc.Fleet, o workflow.Observatio
 // checkQuarantine judges the open waves. The zero value means that there is no API server to ask.
 func checkQuarantine(waves cluster.Known[[]string]) Quarantine {
 	const next = "salvor workloads quarantine show"
-	q := Quarantine{Waves: waves.Value}
-	switch {
+	var q Quarantine
+	switch open, known := waves.Get(); {
 	case waves.Why != "":
 		q.Check = unknown(waves.Explain(), next)
-	case !waves.OK:
+	case !known:
 		q.Check = notApplicable(i18n.Textf("not applicable: no API server is configured"))
-	case len(q.Waves) > 0:
+	case len(open) > 0:
+		q.Waves = open
 		q.Check = problem(i18n.Textf("still suspended: %s", strings.Join(q.Waves, ", ")), next)
 	default:
 		q.Check = Passed(verdict.Observed("API: quarantine", waves), i18n.Textf("none"))

@@ -111,6 +111,16 @@ func TestStorageServerOnANode(t *testing.T) {
 	}
 }
 
+func TestStorageServerOnANodeThatIsDown(t *testing.T) {
+	cfg := twoNodes()
+	cfg.Members[0].PeerURLs = []string{"https://192.0.2.1:2380"}
+	for server, want := range map[string]string{"192.0.2.1": "a", "192.0.2.9": ""} {
+		if got := serverPlacement(cfg, cluster.Facts{}, []string{server}).machine; got != want {
+			t.Errorf("%s: got machine %q, want %q", server, got, want)
+		}
+	}
+}
+
 func TestOnlyNodeDoesNotSurviveWithoutAKeyOutside(t *testing.T) {
 	cfg := twoNodes()
 	cfg.Hosts, cfg.Members, cfg.Vault.Objectives.Survives = cfg.Hosts[:1], cfg.Members[:1], cluster.OneNode

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -23,25 +24,28 @@ func checkVault(ctx context.Context, cfg cluster.Config, budget time.Duration, o
 		return b, key, l, d
 	}
 	listed := within(ctx, func() (backup.Status, error) { return listVault(ctx, cfg, budget/4) })
-	down, _ := backup.DownTargets(vault.Catalogue{Targets: listed.Value.Targets}) // openResponding reports the error
-	v, err := openResponding(cfg, listed)
+	unread := unknown(i18n.Textf("the vault could not be read"), nextVault)
+	status, known := listed.Get()
+	if !known {
+		return Backup{Check: unknown(listed.Explain(), nextVault)}, key, Log{Check: unread}, Drill{Check: unread}
+	}
+	down, _ := backup.DownTargets(vault.Catalogue{Targets: status.Targets}) // openResponding reports the error
+	v, err := openResponding(cfg, status.Targets)
 	if err != nil {
-		b.Check, b.Down = unknown(i18n.ErrorText(err), nextVault), down
-		l.Check = unknown(i18n.Textf("the vault could not be read"), nextVault)
-		d.Check = l.Check
-		return b, key, l, d
+		return Backup{Check: unknown(i18n.ErrorText(err), nextVault), Down: down}, key, Log{Check: unread}, Drill{Check: unread}
 	}
 	defer v.Close()
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		in := backupInput{cfg: cfg, status: listed.Value, down: down, running: identity(observed())}
+		in := backupInput{cfg: cfg, status: status, down: down, running: identity(observed())}
 		read := within(ctx, func() (backupInput, error) { return in.withProven(ctx, v) })
-		b = Backup{Check: unknown(read.Explain(), nextVault), Down: down}
-		if read.OK {
-			b = checkBackup(read.Value)
+		complete, known := read.Get()
+		if !known {
+			b = Backup{Check: unknown(read.Explain(), nextVault), Down: down}
+			return
 		}
-		if len(b.Copies) > 0 {
-			key = within(ctx, func() (backup.KeyState, error) { return v.KeyState(ctx, cfg, read.Value.proven), nil }).Value
+		if b = checkBackup(complete); len(b.Copies) > 0 {
+			key = readKeyState(ctx, v, cfg, complete.proven)
 		}
 	})
 	wg.Go(func() { l = checkConfiguredLog(ctx, v, cfg, observed, budget/4, down) })
@@ -51,6 +55,13 @@ func checkVault(ctx context.Context, cfg cluster.Config, budget time.Duration, o
 	})
 	wg.Wait()
 	return b, key, l, d
+}
+
+func readKeyState(ctx context.Context, v *backup.Vault, cfg cluster.Config, proven catalog.Entry) backup.KeyState {
+	if state, known := within(ctx, func() (backup.KeyState, error) { return v.KeyState(ctx, cfg, proven), nil }).Get(); known {
+		return state
+	}
+	return backup.KeyUnconfirmed
 }
 
 func listVault(ctx context.Context, cfg cluster.Config, limit time.Duration) (backup.Status, error) {
@@ -63,17 +74,14 @@ func listVault(ctx context.Context, cfg cluster.Config, limit time.Duration) (ba
 }
 
 // openResponding opens the vault without the targets that could not be listed.
-func openResponding(cfg cluster.Config, listed cluster.Known[backup.Status]) (*backup.Vault, error) {
-	if !listed.OK {
-		return nil, listed.Explain().Err()
-	}
-	if _, err := backup.DownTargets(vault.Catalogue{Targets: listed.Value.Targets}); err != nil { // only one reason fits on the line
-		present := slices.IndexFunc(listed.Value.Targets, func(s vault.TargetState) bool { return !s.Properties.Absent })
-		return nil, listed.Value.Targets[max(present, 0)].Err
+func openResponding(cfg cluster.Config, targets []vault.TargetState) (*backup.Vault, error) {
+	if _, err := backup.DownTargets(vault.Catalogue{Targets: targets}); err != nil { // only one reason fits on the line
+		present := slices.IndexFunc(targets, func(s vault.TargetState) bool { return !s.Properties.Absent })
+		return nil, targets[max(present, 0)].Err
 	}
 	responding := *cfg.Vault
 	responding.Targets = slices.DeleteFunc(slices.Clone(responding.Targets), func(t cluster.VaultTarget) bool {
-		return slices.ContainsFunc(listed.Value.Targets, func(s vault.TargetState) bool { return s.Name == t.Name && s.Err != nil })
+		return slices.ContainsFunc(targets, func(s vault.TargetState) bool { return s.Name == t.Name && s.Err != nil })
 	})
 	cfg.Vault = &responding
 	return backup.OpenVault(cfg, backup.Options{})
