@@ -164,7 +164,7 @@ linters:
         linters: [forbidigo]
         text: time\.
       # Only the packages that make verdicts must read facts with Get.
-      - path-except: ^internal/(engine/(audit|verify|diagnose/(chain|selection))|workflow/status)/
+      - path-except: ^internal/(engine/(audit|verify|diagnose/(chain|selection|internal/history))|workflow/status)/
         linters: [forbidigo]
         text: code that judges
       # This test kills itself on purpose before it reads a value.

@@ -310,3 +310,21 @@ func TestACopyThatTheClusterHasLongOutlivedIsNoRival(t *testing.T) {
 		}
 	}
 }
+
+// The vault's objects are not read, so the members show that the later cluster has long been in use.
+func TestABackupInTheVaultOutlivesADeadCluster(t *testing.T) {
+	const day = 24 * time.Hour
+	w := lastSurvivor()
+	own := &w.Member("m1").Hazards.Value
+	own.Objects, own.Founded = 100, w.Facts.At.Add(-89*day)
+	w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: own.System, Backup: "b"})
+	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: w.Facts.At.Add(-2 * day), Revision: 70, KubeSystemUID: own.System,
+		ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), OnlineTargets: []string{"nas"}}})
+	old := cluster.CopyFacts{Path: "/old", Disk: w.Member("m1").Disk, Hazards: cluster.Is(cluster.Hazards{System: "earlier", Objects: 200, Renewed: w.Facts.At.Add(-90 * day)})}
+	w.Facts.Hosts[0].Copies = []cluster.CopyFacts{old}
+	ids := []string{"copy:hm1:/old", "survivor:m1"}
+	w.Facts.Compared.Pairs = []cluster.UserChanges{{Source: ids[0], Other: ids[1], Changed: 200}, {Source: ids[1], Other: ids[0], Changed: 100}}
+	if c := candidate(w, ids[0]); !strings.Contains(c.Why.String(), "long gone on without it") {
+		t.Errorf("the old data dir: %s", c.Why)
+	}
+}

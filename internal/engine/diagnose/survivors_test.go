@@ -1,6 +1,7 @@
 package diagnose_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -131,4 +132,43 @@ func unreadableWitness() *stories.World {
 	w := stories.Serving().Gone("m1", "m2").Dead("m3").Witness(1)
 	w.Facts.Hosts[0].Witnesses[0].Revision = cluster.Unknown[int64]("read witness: it names no revision")
 	return w
+}
+
+// The headline must not say that all data dirs are lost while the table below it shows an intact one.
+func TestHeadlineOfAnOvertakenSurvivor(t *testing.T) {
+	w := withSnapshot(lastSurvivor(), "newer", 5000, func(*cluster.SnapshotFacts) {})
+	saved(w, time.Hour)(&w.Facts.Hosts[0].Snapshots[0])
+	d, c := chosen(w)
+	if c.Path != "newer" || candidate(w, "survivor:m1").Integrity != selection.Intact {
+		t.Fatalf("chose %q, want the snapshot beside an intact survivor", c.ID)
+	}
+	if got := d.Name().String(); got != "quorum lost, and the disks are behind" {
+		t.Errorf("the headline is %q", got)
+	}
+	if got := d.Summary.String(); !strings.Contains(got, "a backup is newer than every surviving disk") {
+		t.Errorf("the summary is %q", got)
+	}
+	if d, _ := chosen(w.Gone("m1")); d.Scenario != diagnose.AllLost || !d.Name().IsZero() {
+		t.Errorf("without the survivor: got %s and the headline %q, want the scenario's own", d.Scenario, d.Name())
+	}
+}
+
+// A WAL that cannot be read is not lost, so neither the db beside it nor a member that lags is used unasked.
+func TestUnreadWALIsNotMissing(t *testing.T) {
+	for name, w := range map[string]*stories.World{
+		"beside a backup":   stories.Serving().Gone("m2", "m3").Dead("m1").Snapshot(70),
+		"beside a survivor": stories.Serving().Gone("m3").Dead("m1", "m2"),
+	} {
+		disk := &w.Member("m1").Disk.Value
+		disk.Log, disk.ClusterID, disk.MemberID = cluster.Unknown[cluster.Log]("permission denied"), cluster.Known[cluster.ID]{}, cluster.Known[cluster.ID]{}
+		d, c := chosen(w)
+		if d.Scenario != diagnose.Unreachable || c.Loss.Proven || c.Member == "m1" && c.IsDefault() {
+			t.Errorf("%s: got %s and %s, proven: %t", name, d.Scenario, c.ID, c.Loss.Proven)
+		}
+		for _, c := range d.Candidates {
+			if c.Member == "m1" && !strings.Contains(c.Loss.Doubt.String(), "could not be read") {
+				t.Errorf("%s: the doubt is %q", name, c.Loss.Doubt)
+			}
+		}
+	}
 }

@@ -120,7 +120,12 @@ type UnreadSnapshot struct {
 func (c Candidate) IsDefault() bool { return c.Chosen && !c.NeedsName }
 
 // Reached returns the revision that a candidate is known to reach.
-func (c Candidate) Reached() int64 { return max(c.Revision.Value, c.MinRevision) }
+func (c Candidate) Reached() int64 {
+	if revision, exact := c.Revision.Get(); exact {
+		return max(revision, c.MinRevision)
+	}
+	return c.MinRevision
+}
 
 // setMinRevision makes the revision unknown, because entries have yet to be replayed on a db.
 func (c *Candidate) setMinRevision(base int64) {
@@ -165,11 +170,11 @@ func (c Candidate) refused(why i18n.Text) Candidate {
 
 // dateByData replaces a file's time by the last lease renewal in its data, if that is known, because
 // copying a file changes its time. A file that was written right after the renewal keeps its time.
-func (c *Candidate) dateByData(renewed time.Time) {
-	switch {
-	case renewed.IsZero():
-	case choice.ClearlyAfter(c.At, renewed):
-		c.setTime(renewed)
+func (c *Candidate) dateByData(data cluster.Known[cluster.Hazards]) {
+	switch objects, read := data.Get(); {
+	case !read, objects.Renewed.IsZero():
+	case choice.ClearlyAfter(c.At, objects.Renewed):
+		c.setTime(objects.Renewed)
 	default:
 		c.setTime(c.At)
 	}
@@ -208,13 +213,20 @@ func ContentsOf(v view.Cluster, c Candidate) (cluster.Known[cluster.DB], cluster
 	}
 	if c.Kind == FromCopy {
 		f, _ := v.Facts.Copy(c.Host, c.Path)
-		return f.Disk.Value.DB, f.Hazards
+		return dbIn(f.Disk), f.Hazards
 	}
 	m := v.Member(c.DB).Facts
 	if c.NeedsPageRecovery || c.FromWALOnly() {
-		return m.Disk.Value.DB, cluster.Known[cluster.Hazards]{}
+		return dbIn(m.Disk), cluster.Known[cluster.Hazards]{}
 	}
-	return m.Disk.Value.DB, m.Hazards
+	return dbIn(m.Disk), m.Hazards
+}
+
+func dbIn(disk cluster.Known[cluster.DataDir]) cluster.Known[cluster.DB] {
+	if d, read := disk.Get(); read {
+		return d.DB
+	}
+	return cluster.Known[cluster.DB]{}
 }
 
 // isBackup reports whether a candidate is a snapshot file or a backup in the vault.

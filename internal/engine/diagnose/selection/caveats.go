@@ -16,13 +16,14 @@ import (
 // originCaveat explains why saved data may not be this cluster's. uncounted is why its revision then
 // cannot be compared with the others, if it cannot.
 func (e *evidence) originCaveat(x *source) (caveat, uncounted i18n.Text) {
-	if members := e.v.SnapshotFiles[x.ID].DB.Value.Members; len(members) > 0 && !SharesMember(e.v.Facts, members) {
-		return i18n.Textf("The snapshot's members (%s) share neither an ID nor a peer URL with this cluster.", formatMembers(members)),
+	if db, read := e.v.SnapshotFiles[x.ID].DB.Get(); read && len(db.Members) > 0 && !SharesMember(e.v.Facts, db.Members) {
+		return i18n.Textf("The snapshot's members (%s) share neither an ID nor a peer URL with this cluster.", formatMembers(db.Members)),
 			i18n.Textf("the snapshot has other members: it may be from another cluster")
 	}
-	if b, found := x.backup(func(b *cluster.BackupFacts) bool { return b.ClusterID != "" }); found && e.idNotBackedUp {
+	lineage, hasLineage := e.v.Lineage.Get()
+	if b, found := x.backup(func(b *cluster.BackupFacts) bool { return b.ClusterID != "" }); found && hasLineage && e.idNotBackedUp {
 		caveat = i18n.New("candidate.vault-earlier",
-			"Its etcd cluster ID is %s, but the members' data has %s. It was taken before a restore, or belongs to another cluster.", b.ClusterID, e.v.Lineage.Value)
+			"Its etcd cluster ID is %s, but the members' data has %s. It was taken before a restore, or belongs to another cluster.", b.ClusterID, lineage)
 		uncounted = i18n.Textf("the members' data has a different etcd cluster ID")
 	}
 	if b, found := x.backup(func(b *cluster.BackupFacts) bool { return b.Foreign || b.Contested }); found {
@@ -79,19 +80,19 @@ func danglingLinks(v view.Cluster) i18n.Text {
 // endOfRecords says that nothing shows what was written after a source, or after a witness's last record.
 func (e *evidence) endOfRecords(c *source) i18n.Text {
 	end, fromLog := c.backup((*cluster.BackupFacts).IsLogEnd)
-	switch witness, witnessed := highestWitness(e.v, e.highest.Value); {
+	switch witness, highest, witnessed := e.highestWitness(); {
 	case c.Kind == FromPages:
 		return remainsDoubt(e.v.Member(c.Member))
 	case c.Integrity == Unusable && !c.Revision.OK:
 	case c.Kind == FromCopy:
 		return i18n.New("candidate.copy-doubt",
 			"This data dir was copied or moved to %s. It lacks an unknown number of writes made elsewhere since then.", c.Path)
-	case e.highest.OK && witnessed && witness.Revision.Value < e.highest.Value:
-		return i18n.New("candidate.highest-known", "The highest known revision is %d; later writes are not counted.", e.highest.Value)
-	case e.highest.OK && witnessed:
+	case witnessed && witness.Revision < highest:
+		return i18n.New("candidate.highest-known", "The highest known revision is %d; later writes are not counted.", highest)
+	case witnessed:
 		return i18n.New("candidate.witnessed",
 			"The highest known revision, %d, was recorded at %s; later writes are not counted.",
-			e.highest.Value, witness.At.UTC().Format(time.RFC3339))
+			highest, witness.At.UTC().Format(time.RFC3339))
 	case fromLog && c.Reached() >= end.Revision:
 		return i18n.New("candidate.log-end",
 			"The shipped log ends at %s. Writes acknowledged after that are lost.", end.Created.UTC().Format(time.RFC3339))
@@ -99,24 +100,27 @@ func (e *evidence) endOfRecords(c *source) i18n.Text {
 	return e.danglingLinks
 }
 
-// highestWitness returns the dated record with the highest revision up to a limit. Of several, it returns the last.
-func highestWitness(v view.Cluster, limit int64) (best cluster.WitnessFacts, found bool) {
-	for i := range v.Facts.Hosts {
-		for _, w := range v.Facts.Hosts[i].Witnesses {
-			isBetter := cmp.Or(cmp.Compare(w.Revision.Value, best.Revision.Value), w.At.Compare(best.At)) > 0
-			if w.Revision.OK && w.Revision.Value <= limit && !w.At.IsZero() && isBetter {
-				best, found = w, true
-			}
+// highestWitness returns the last dated record with the highest plausible revision, and the highest revision of any source.
+func (e *evidence) highestWitness() (best view.Witness, highest int64, found bool) {
+	highest, known := e.highest.Get()
+	if !known {
+		return best, 0, false
+	}
+	for _, w := range e.v.Witnesses() {
+		isBetter := cmp.Or(cmp.Compare(w.Revision, best.Revision), w.At.Compare(best.At)) > 0
+		if w.Revision <= highest && !w.At.IsZero() && isBetter {
+			best, found = w, true
 		}
 	}
-	return best, found
+	return best, highest, found
 }
 
 // lostSince returns the time after which a source's writes are lost. A source is dated when it was saved or
 // shipped, which is a little after its last write, so a witness may have seen a lost write before that.
 func (e *evidence) lostSince(c *source) time.Time {
-	w, found := highestWitness(e.v, e.highest.Value)
-	sawLostWrite := found && c.Revision.OK && w.Revision.Value > c.Revision.Value
+	w, _, found := e.highestWitness()
+	revision, exact := c.Revision.Get()
+	sawLostWrite := found && exact && w.Revision > revision
 	if sawLostWrite && w.At.Before(c.Loss.Since) && !c.Loss.SinceIsFileTime {
 		return w.At
 	}
@@ -132,8 +136,7 @@ func SharesMember(f cluster.Facts, list []cluster.MemberEntry) bool {
 		}
 		for _, m := range f.Config.Members {
 			mf, _ := f.Member(m.Name)
-			db := mf.Disk.Value.DB
-			if mf.Disk.OK && db.OK && slices.ContainsFunc(db.Value.Members, func(x cluster.MemberEntry) bool { return x.ID == e.ID }) {
+			if db, read := view.DBOf(mf.Disk); read && slices.ContainsFunc(db.Members, func(x cluster.MemberEntry) bool { return x.ID == e.ID }) {
 				return true
 			}
 		}

@@ -31,13 +31,16 @@ func ToCompare(v view.Cluster, conflicts Conflicts) (ids []string) {
 	open, files := slices.Concat([]*source{d.best}, d.rivals), 0
 	for _, x := range s.all {
 		isFile := x.Stored() && x.Integrity != Unusable && !s.wasGivenUp(x, d.best)
-		if mayHaveForked && isFile || x.competes && s.isWorthReading(x, d.best) {
+		mayShowFork := mayHaveForked && isFile
+		mayChangeResult := x.competes && s.isWorthReading(x, d.best)
+		if mayShowFork || mayChangeResult {
 			open = append(open, x)
 		}
 	}
 	for _, x := range open {
 		id := x.contents
-		if id == "" || slices.Contains(ids, id) || x.Stored() && files == maxComparedFiles {
+		exceedsLimit := x.Stored() && files == maxComparedFiles
+		if id == "" || slices.Contains(ids, id) || exceedsLimit {
 			continue
 		}
 		if ids = append(ids, id); x.Stored() {
@@ -65,23 +68,27 @@ func (s *sources) isWorthReading(x, best *source) bool {
 		return false
 	case !r.Covered():
 		return true
-	case r == choice.Presumed && (!x.Stored() || best.isMembersData() && s.coversEveryQuorum(best)):
+	case r == choice.Presumed && !x.Stored():
 		return true
+	case r == choice.Presumed && best.isMembersData() && s.coversEveryQuorum(best):
+		return true // only this comparison is missing for a proof
 	}
 	return s.isSmall(x) && s.isSmall(best)
 }
 
 // needsMeasuring reports whether only a replay shows which cluster a source holds, or its revision.
 func (s *sources) needsMeasuring(x *source) bool {
-	if x.Kind == FromQuorum || x.wal.Running() || x.ownContents == "" {
+	if x.Kind == FromQuorum || x.mayAdvance() || x.ownContents == "" {
 		return false
 	}
 	return x.FromWALOnly() || !x.Revision.OK && s.isSmall(x)
 }
 
+// isSmall reports whether no db of a source is known to be large. One of unknown size is read, which can only add evidence.
 func (s *sources) isSmall(x *source) bool {
-	db, _ := ContentsOf(s.v, x.Candidate)
-	return max(db.Value.Size, x.wal.Facts.Disk.Value.DB.Value.Size) <= cluster.LargeDB
+	isLarge := func(db cluster.DB, read bool) bool { return read && db.Size > cluster.LargeDB }
+	base, _ := ContentsOf(s.v, x.Candidate)
+	return !isLarge(base.Get()) && !isLarge(x.wal.DB())
 }
 
 // membersMayHaveForked reports whether the rules need the members' objects to tell which cluster is wanted.

@@ -69,13 +69,14 @@ func (s *sources) resolve(d decision) decision {
 	// Replacing the one member that differs needs no outage, and is right if the others have more.
 	majorityHasMost := d.best.isMembersData() && slices.ContainsFunc(v.Members, func(m view.Member) bool { return Outvoted(v, m, conflicts) && m.Config.Name != d.best.Member })
 	canReplace := conflicts.OnlyReplacements && len(v.InState(cluster.StateServing)) >= v.Quorum && canAddMember(v)
+	hashesDecide := conflicts.membersDiffer() && !MustChooseHistory(v, conflicts) && (oneLog || majorityHasMost)
 	switch {
 	case !NeedsResolution(v, conflicts):
 		if x := s.survivorOf(conflicts.RebuildFrom...); x != nil && !d.best.Stored() {
 			d.best, d.needsName = x, true
 		}
 		return d
-	case conflicts.membersDiffer() && !MustChooseHistory(v, conflicts) && (oneLog || majorityHasMost):
+	case hashesDecide:
 		if x := s.resolveByHash(); x != nil {
 			return decision{best: x, needsName: true}
 		}
@@ -163,11 +164,11 @@ func compareMemberWrites(v view.Cluster, a, b Candidate) int {
 // top of the snapshot. It has at least the snapshot's writes, and more than the leader's.
 func revisionWithoutRepeats(v view.Cluster, c Candidate) int64 {
 	m := v.Member(c.Member)
-	if c.Kind != FromSurvivor || m.Facts.Disk.Value.Log.Value.Restored == 0 {
+	if c.Kind != FromSurvivor || !m.WALShowsRestore() {
 		return c.Reached()
 	}
 	for _, o := range v.InState(cluster.StateServing) {
-		if r := o.Revision().Value; o.Facts.Disk.Value.Log.Value.FromBootstrap && history.ShareRequest(m, o) && r < c.Reached() {
+		if r, known := o.Revision().Get(); known && o.WALShowsBootstrap() && history.ShareRequest(m, o) && r < c.Reached() {
 			return max(c.Reached()-r, r) + 1
 		}
 	}

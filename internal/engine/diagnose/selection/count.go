@@ -13,7 +13,8 @@ func (e *evidence) count(c *source) Loss {
 	l := Loss{Since: e.lostSince(c), SinceIsFileTime: c.Loss.SinceIsFileTime, Revisions: e.revisionsLost(c), OtherHistories: e.otherHistories(c)}
 	l.Objects, l.Sample = e.objectsLost(c, l)
 	// A conflict is no longer reported once the cluster passes the revision of a copy that a restore left behind.
-	mayHaveSplit := e.conflicting || len(l.OtherHistories) > 0 || (c.Kind == FromCopy && history.RestoredByHand(e.v))
+	mayBeLeftByRestore := c.Kind == FromCopy && history.RestoredByHand(e.v)
+	mayHaveSplit := e.conflicting || len(l.OtherHistories) > 0 || mayBeLeftByRestore
 	// An empty replacement cluster is no fork: it started later.
 	l.Forked = mayHaveSplit && !l.Since.IsZero() && len(e.replaced) == 0
 	for _, m := range e.v.Members {
@@ -28,14 +29,15 @@ func (e *evidence) count(c *source) Loss {
 // revisionsLost returns how many revisions are known to exist beyond those of x. The number is unknown
 // unless every other copy comes before or after x in one history, and the revisions are exact.
 func (e *evidence) revisionsLost(x *source) cluster.Known[int64] {
+	isUnmeasured := x.Integrity == Unusable && (!x.Stored() || !x.Revision.OK)
 	switch {
-	case x.Integrity == Unusable && (!x.Stored() || !x.Revision.OK):
+	case isUnmeasured:
 		return cluster.Unknown[int64]("not compared")
 	case len(e.replaced) > 0:
 		return cluster.Unknown[int64]("the cluster was replaced")
 	case x.NeedsPageRecovery:
 		return cluster.Unknown[int64]("the loss is known only after the db is read")
-	case x.Kind == FromQuorum && len(e.forcedOut) > 0, e.conflicts.LeftBehind, len(e.v.Facts.LeftBehind.Value) > 0, e.membersForked && !x.Stored(), e.unrelatedTo(x) != nil:
+	case e.mayHaveTwoHistories(x):
 		return cluster.Unknown[int64]("there may be two histories")
 	case x.Stored() && !e.highest.OK:
 		return e.highest
@@ -45,19 +47,35 @@ func (e *evidence) revisionsLost(x *source) cluster.Known[int64] {
 		return cluster.Unknown[int64]("the cluster is still accepting writes")
 	}
 	lost := e.revisionsBeyond(x)
-	switch {
-	case !lost.OK:
+	// A copy from another history can have writes that x lacks, and yet no higher revision.
+	mayHideFork := e.conflicts.Rewound || e.conflicting && x.Stored()
+	switch n, known := lost.Get(); {
+	case !known:
 		return lost
-	case x.Kind == FromPages && lost.Value > 0:
-		return cluster.Unknown[int64]("at least %d {revision|revisions}", lost.Value)
+	case x.Kind == FromPages && n > 0:
+		return cluster.Unknown[int64]("at least %d {revision|revisions}", n)
 	case x.Kind == FromPages:
 		return cluster.Unknown[int64]("there is no WAL to compare with")
-	case lost.Value == 0 && (e.conflicts.Rewound || e.conflicting && x.Stored()):
+	case n == 0 && mayHideFork:
 		return cluster.Unknown[int64]("there may be two histories")
-	case lost.Value == 0 && x.Stored() && e.isAheadOfMembers(x):
+	case n == 0 && x.Stored() && e.isAheadOfMembers(x):
 		return cluster.Unknown[int64]("no up-to-date member is left to compare with")
 	}
 	return lost
+}
+
+// mayHaveTwoHistories reports whether writes may exist that come neither before x nor after it.
+func (e *evidence) mayHaveTwoHistories(x *source) bool {
+	hasForcedOthersOut := x.Kind == FromQuorum && len(e.forcedOut) > 0
+	isForkedMember := e.membersForked && !x.Stored()
+	return hasForcedOthersOut || isForkedMember || e.isOfOtherCluster(x) || e.conflicts.LeftBehind || len(LeftBehind(e.v)) > 0 || e.unrelatedTo(x) != nil
+}
+
+// isOfOtherCluster reports whether a stored source is known to hold a Kubernetes cluster that no member holds.
+func (e *evidence) isOfOtherCluster(x *source) bool {
+	isOther := func(m *source) bool { return m.data.IsOtherCluster(x.data) }
+	isSame := func(m *source) bool { return m.data.Cluster == x.data.Cluster }
+	return x.Stored() && slices.ContainsFunc(e.members, isOther) && !slices.ContainsFunc(e.members, isSame)
 }
 
 // unrelatedTo returns a copy that is known neither to come before x nor after it, or nil.
@@ -94,7 +112,7 @@ func (e *evidence) revisionsBeyond(x *source) cluster.Known[int64] {
 		if e.relate(x, other).Covered() {
 			reached = max(reached, other.Reached())
 		}
-		if !other.Revision.OK && other.Kind != FromVault && !other.wal.Running() {
+		if !other.Revision.OK && other.Kind != FromVault && !other.mayAdvance() {
 			return cluster.Unknown[int64]("%s has later entries, which were not replayed", other.ID)
 		}
 	}
@@ -112,10 +130,16 @@ func (e *evidence) revisionsBeyond(x *source) cluster.Known[int64] {
 
 // hasWritesAfterDamage reports whether a damaged WAL shows more writes than a replay can reach.
 func hasWritesAfterDamage(m view.Member) bool {
-	d := m.Facts.Disk.Value
-	log, applied := d.Log.Value, d.DB.Value.ConsistentIndex
+	log, read := m.Log()
+	if !read || log.Intact {
+		return false
+	}
+	applied := uint64(0) // without a db, the WAL's counts start at its first entry
+	if db, read := m.DB(); read {
+		applied = db.ConsistentIndex
+	}
 	reachable := int64(max(m.Position().Index, applied)-applied) - log.EntriesWithoutWrites
-	return d.Log.OK && !log.Intact && log.RevisionsBeyondDB > reachable
+	return log.RevisionsBeyondDB > reachable
 }
 
 // isAheadOfMembers reports whether no member has all the writes of x.
@@ -126,6 +150,7 @@ func (e *evidence) isAheadOfMembers(x *source) bool {
 // objectsLost returns the longest list of changes since c that any member has.
 func (e *evidence) objectsLost(c *source, l Loss) (count cluster.Known[int64], objects []cluster.ChangedObject) {
 	count = cluster.Unknown[int64]("no copy of the lost data is left to compare with")
+	revision, exact := c.Revision.Get()
 	switch {
 	case c.isMembersData() && l.NoneKnown():
 		return l.Revisions, nil
@@ -133,13 +158,14 @@ func (e *evidence) objectsLost(c *source, l Loss) (count cluster.Known[int64], o
 		return cluster.Unknown[int64]("the backup has not been fetched"), nil
 	case c.Kind != FromSnapshot:
 		return cluster.Unknown[int64]("not compared"), nil
-	case e.isAheadOfMembers(c), e.unrelatedTo(c) != nil:
+	case !exact, e.isAheadOfMembers(c), e.unrelatedTo(c) != nil:
 		return count, nil
 	}
+	most := int64(0)
 	for _, m := range e.v.Members {
 		for _, changes := range m.Facts.Changes {
-			if n := changes.Changed + changes.Deleted; changes.Since == c.Revision.Value && n >= count.Value {
-				count, objects = cluster.Is(n), changes.Objects
+			if n := changes.Changed + changes.Deleted; changes.Since == revision && n >= most {
+				most, count, objects = n, cluster.Is(n), changes.Objects
 			}
 		}
 	}
@@ -148,7 +174,13 @@ func (e *evidence) objectsLost(c *source, l Loss) (count cluster.Known[int64], o
 
 // writesAlone returns at most how many writes a member has accepted as a cluster of one.
 func writesAlone(m view.Member) int64 {
-	log := m.Facts.Disk.Value.Log.Value
+	log, read := m.Log()
+	if !read { // each write has added a revision
+		if revision, known := m.RevisionAtMost(); known {
+			return max(0, revision-1)
+		}
+		return 0 // neither its files nor its process show any data
+	}
 	writes := log.Writes
 	if m.Separate && len(log.Forced) > 0 { // the entries before the reset are the cluster's
 		writes = min(writes, int64(log.LastIndex-min(log.LastIndex, slices.Max(log.Forced))))

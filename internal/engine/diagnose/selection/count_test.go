@@ -37,3 +37,28 @@ func TestQuorumThatForcedMembersOutHasAnUnknownLoss(t *testing.T) {
 		}
 	}
 }
+
+func TestRevisionsAreNotCountedAcrossClusters(t *testing.T) {
+	for uid, want := range map[string]bool{"uid": true, "": true, "earlier": false} {
+		x := &source{Candidate: Candidate{Kind: FromSnapshot, Revision: cluster.Is[int64](10)}, data: choice.Copy{Cluster: uid}}
+		e := related(x, choice.Contained)
+		e.members[0].data.Cluster = "uid"
+		if got := e.revisionsLost(x); got.OK != want {
+			t.Errorf("UID %q: got %+v, want it to be known: %v", uid, got, want)
+		}
+	}
+}
+
+// The WAL of a member that hangs at its start has a last revision, which only a replay shows.
+func TestWALOfARestartedSurvivorIsNotIgnored(t *testing.T) {
+	for state, want := range map[cluster.State]bool{cluster.StateServing: true, cluster.StateStuck: false} {
+		x := &source{Candidate: Candidate{Kind: FromSnapshot, Revision: cluster.Is[int64](10)}}
+		e := related(x, choice.Contained)
+		other := e.toContain[0]
+		other.setMinRevision(10)
+		other.wal.Facts.Process, other.wal.State = cluster.Is(cluster.ProcessFacts{Running: true}), state
+		if got := e.revisionsBeyond(x); got.OK != want {
+			t.Errorf("%s: got %+v, want it to be known: %v", state, got, want)
+		}
+	}
+}

@@ -11,7 +11,12 @@ import (
 // is the expected one. It is zero if their data has no kube-system namespace.
 func FoundIdentity(f cluster.Facts) (id cluster.RecordedIdentity) {
 	if h, _ := f.Host(cluster.ManagedHost); f.Config.Managed != nil {
-		return cluster.RecordedIdentity{KubeSystemUID: h.Node.Objects.Value.System.Value}
+		if objects, listed := h.Node.Objects.Get(); listed {
+			if uid, known := objects.System.Get(); known {
+				id.KubeSystemUID = uid
+			}
+		}
+		return id
 	}
 	v := view.OfMembers(f)
 	// Members that serve come first: a stopped one may still hold the cluster that they replaced.
@@ -59,23 +64,24 @@ func ReplacementMayBeWanted(v view.Cluster) bool {
 		if inferred := v.Facts.ExpectedIdentity().Member != ""; inferred && uid != "" {
 			return len(v.IntactVoters()) < v.Quorum
 		}
-		return m.Revision().Value >= cluster.YoungClusterLimit || v.Reinstalled() || v.Facts.ExpectedIdentity().Partial
+		return !m.IsYoung() || v.Reinstalled() || v.Facts.ExpectedIdentity().Partial
 	})
 }
 
 // isOfReplacement reports whether a snapshot was taken of the cluster that has replaced the expected one,
 // for example by a cron job that kept running.
-func isOfReplacement(v view.Cluster, objects cluster.Known[cluster.Hazards]) bool {
+func isOfReplacement(v view.Cluster, data cluster.Known[cluster.Hazards]) bool {
 	members := v.Replaced()
-	if len(members) == 0 || !objects.OK {
+	objects, read := data.Get()
+	if len(members) == 0 || !read {
 		return false
 	}
 	if expected := v.Facts.ExpectedIdentity().KubeSystemUID; expected != "" {
-		return objects.Value.System != expected
+		return objects.System != expected
 	}
 	return slices.ContainsFunc(members, func(m view.Member) bool {
 		uid, _ := view.DataUID(m)
-		return objects.Value.System == uid
+		return objects.System == uid
 	})
 }
 
@@ -83,7 +89,8 @@ func isOfReplacement(v view.Cluster, objects cluster.Known[cluster.Hazards]) boo
 // decides that for its own backups, and an operator who has restored other data wants that instead.
 func isUnexpected(v view.Cluster, id string, s cluster.SnapshotFacts) bool {
 	expected := v.Facts.ExpectedIdentity().KubeSystemUID
-	uid, known := s.Hazards.Value.System, s.Hazards.Value.System != ""
+	objects, read := s.Hazards.Get()
+	uid, known := objects.System, read && objects.System != ""
 	if measured, _ := v.Facts.Compared.Measured(id); measured.Revision > 0 {
 		uid, known = measured.KubeSystemUID, true
 	}

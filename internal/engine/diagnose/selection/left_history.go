@@ -10,7 +10,11 @@ import (
 
 // LeftBehind returns the histories that the cluster has left behind without Salvor, the longest first.
 func LeftBehind(v view.Cluster) []cluster.LeftHistory {
-	return slices.SortedStableFunc(slices.Values(v.Facts.LeftBehind.Value), func(a, b cluster.LeftHistory) int {
+	left, known := v.Facts.LeftBehind.Get()
+	if !known {
+		return nil // the vault was not read, which VaultOutage reports
+	}
+	return slices.SortedStableFunc(slices.Values(left), func(a, b cluster.LeftHistory) int {
 		return cmp.Compare(b.Revision%cluster.RevisionBump, a.Revision%cluster.RevisionBump)
 	})
 }
@@ -18,7 +22,8 @@ func LeftBehind(v view.Cluster) []cluster.LeftHistory {
 // IsLeftBehind reports whether a candidate has the data of such a history, in the vault or as a file that was
 // fetched from there.
 func IsLeftBehind(f cluster.Facts, c Candidate) bool {
-	return slices.ContainsFunc(f.LeftBehind.Value, c.hasDataOf)
+	left, known := f.LeftBehind.Get()
+	return known && slices.ContainsFunc(left, c.hasDataOf)
 }
 
 func (c Candidate) hasDataOf(h cluster.LeftHistory) bool {
@@ -40,7 +45,7 @@ func (s *sources) preferLeftBehind(d decision) decision {
 		return d
 	}
 	current := s.find(func(x *source) bool { return x.competes && x.isMembersData() })
-	if current == nil || d.best != nil && d.best.isMembersData() {
+	if choseMembers := d.best != nil && d.best.isMembersData(); choseMembers || current == nil {
 		current = d.best
 	}
 	rivals := left[1:]

@@ -56,7 +56,13 @@ type Loss struct {
 func (l Loss) None() bool { return l.NoneKnown() && l.Proven }
 
 // NoneKnown reports whether the counted loss is zero, even if that is not proven.
-func (l Loss) NoneKnown() bool { return l.Revisions.OK && l.Revisions.Value == 0 }
+func (l Loss) NoneKnown() bool {
+	n, known := l.Revisions.Get()
+	return known && n == 0
+}
+
+// isCounted reports whether a known number of revisions is lost, and at least one.
+func (l Loss) isCounted() bool { return l.Revisions.OK && !l.NoneKnown() }
 
 // Undetected reports whether nothing shows a loss, although that is not proven.
 func (l Loss) Undetected() bool {
@@ -64,16 +70,26 @@ func (l Loss) Undetected() bool {
 }
 
 // ToAccept returns the number of revisions that an approval must cover: the most that the remaining
-// copies show.
-func (l Loss) ToAccept() int64 { return max(l.Revisions.Value, l.PossibleRevisions) }
+// copies show. It limits the loss only if HasLimit is true.
+func (l Loss) ToAccept() int64 {
+	if n, known := l.Revisions.Get(); known {
+		return max(n, l.PossibleRevisions)
+	}
+	return l.PossibleRevisions
+}
 
 // HasLimit reports whether at most ToAccept revisions are lost, so that a number can approve the loss.
-func (l Loss) HasLimit() bool { return l.None() || l.Revisions.OK && l.Bounded && !l.NoneKnown() }
+func (l Loss) HasLimit() bool {
+	if l.isCounted() {
+		return l.Bounded
+	}
+	return l.None()
+}
 
 // WhileServing returns the loss if the cluster accepts more writes before it is stopped.
 func (l Loss) WhileServing() Loss {
-	if l.Revisions.OK {
-		l.discardCount(i18n.Textf("%d {revision|revisions} so far, and the cluster is still accepting writes", l.Revisions.Value))
+	if n, known := l.Revisions.Get(); known {
+		l.discardCount(i18n.Textf("%d {revision|revisions} so far, and the cluster is still accepting writes", n))
 	}
 	l.Objects = cluster.Unknown[int64]("the cluster is still accepting writes")
 	return l
@@ -112,14 +128,18 @@ type evidence struct {
 func newEvidence(s *sources, d decision) *evidence {
 	v := s.v
 	_, twoHistories := history.TwoHistories(v)
-	e := &evidence{sources: s, decision: d, highest: history.HighestRevision(v), counted: history.ConfirmedRevision(v).Value,
+	e := &evidence{sources: s, decision: d, highest: history.HighestRevision(v),
 		membersForked: twoHistories || s.conflicts.ForkedMember != "", replaced: v.Replaced(),
 		unreadPlaces: unreadPlaces(v), danglingLinks: danglingLinks(v), idNotBackedUp: clusterIDNotBackedUp(v)}
 	e.forced, e.forcedOut = history.ForcedAlone(v)
+	if confirmed, known := history.ConfirmedRevision(v).Get(); known {
+		e.counted = confirmed
+	}
 	for _, x := range s.all {
 		isEarlierBackup := x.isBackup() && !x.isShippedLog() && slices.ContainsFunc(e.toContain, func(later *source) bool { return later.isBackup() && s.relate(x, later).Covered() })
 		hasOwnWAL := x.Kind == FromSurvivor && x.hasWAL() && (v.SameLineage(x.wal) || s.isOtherHistory(x))
-		if x == d.best || slices.Contains(d.rivals, x) || x.competes && !isEarlierBackup || hasOwnWAL {
+		mayHaveMost := x.competes && !isEarlierBackup
+		if x == d.best || slices.Contains(d.rivals, x) || mayHaveMost || hasOwnWAL {
 			e.toContain = append(e.toContain, x)
 		}
 		if x.competes && x.isMembersData() {
@@ -129,14 +149,15 @@ func newEvidence(s *sources, d decision) *evidence {
 			e.counted = max(e.counted, x.Reached())
 		}
 	}
-	for _, b := range v.Facts.Backups.Value {
+	for _, b := range v.ListedBackups() {
 		if b.Foreign && b.Created.After(e.newestForeign.Created) {
 			e.newestForeign = b
 		}
 	}
 	last, isFinal := finalWitness(v)
 	isComplete := func(x *source) bool { return x.Revision.OK && !x.wal.Running() && e.loss(x).Proven }
-	e.knowsEnd = isFinal && last.Revision.Value == e.counted || slices.ContainsFunc(e.members, isComplete)
+	endIsWitnessed := isFinal && last.Revision == e.counted
+	e.knowsEnd = endIsWitnessed || slices.ContainsFunc(e.members, isComplete)
 	return e
 }
 
@@ -161,13 +182,15 @@ func (e *evidence) loss(x *source) Loss {
 		}
 		doubt = view.FirstText(caveat, e.otherHistoryCaveat(x), e.hiddenBackup(x), e.endOfRecords(x))
 	}
-	mayBeOtherHistory := l.Forked || len(l.OtherHistories) > 0 || x.Kind == FromVault // a backup is read before a plan uses it
-	l.Bounded = e.knowsEnd && l.Revisions.Value > 0 && !mayBeOtherHistory
+	hidesLoss := slices.ContainsFunc(e.toContain, func(other *source) bool { return e.isHiddenByBump(other, x) })
+	mayBeOtherHistory := l.Forked || len(l.OtherHistories) > 0 || hidesLoss || x.Kind == FromVault // a backup is read before a plan uses it
+	l.Bounded = e.knowsEnd && l.isCounted() && !mayBeOtherHistory
 	if !doubt.IsZero() {
 		l.Doubt = &doubt
 	}
-	if x.Kind == FromSnapshot { // a survivor's WAL has newer writes than the db that was inspected
-		l.UnknownPods = PodsMissingFrom(e.v, e.v.SnapshotFiles[x.ID].Hazards.Value)
+	// A survivor's WAL has newer writes than the db that was inspected, so only a snapshot shows its pods.
+	if objects, read := e.v.SnapshotFiles[x.ID].Hazards.Get(); read && x.Kind == FromSnapshot {
+		l.UnknownPods = PodsMissingFrom(e.v, objects)
 	}
 	return l
 }
@@ -201,7 +224,7 @@ type UnknownPod struct {
 // PodsMissingFrom returns the running pods that are missing from data. It returns nil if the data's
 // objects were not read, or if its pods may be encrypted.
 func PodsMissingFrom(v view.Cluster, data cluster.Hazards) []UnknownPod {
-	if data.Objects == 0 || len(data.Pods) == 0 && len(data.Encrypted) > 0 {
+	if mayHidePods := len(data.Pods) == 0 && len(data.Encrypted) > 0; mayHidePods || data.Objects == 0 {
 		return nil
 	}
 	known := map[string]bool{}
@@ -212,10 +235,11 @@ func PodsMissingFrom(v view.Cluster, data cluster.Hazards) []UnknownPod {
 	}
 	var out []UnknownPod
 	for _, host := range v.Facts.Hosts {
-		if _, node := v.Facts.Config.Node(host.Name); !node || !host.Reached.OK {
+		running, listed := host.Node.Pods.Get()
+		if _, node := v.Facts.Config.Node(host.Name); !node || !host.Reached.OK || !listed {
 			continue // the data's pods were collected only for configured nodes
 		}
-		for _, p := range host.Node.Pods.Value {
+		for _, p := range running {
 			if !known[p.UID[:min(len(p.UID), 8)]] { // the data records only a prefix of each UID
 				out = append(out, UnknownPod{host.Name, p})
 			}

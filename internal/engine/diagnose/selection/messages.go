@@ -116,6 +116,14 @@ func unusableAhead(id string, revision int64, damagedIndex uint64) i18n.Text {
 }
 
 func discardsReplacement(members []view.Member) i18n.Text {
+	highest := int64(0)
+	for _, m := range members {
+		revision, known := m.RevisionAtMost()
+		if !known {
+			return i18n.Textf("An unknown number of writes to the other cluster on %s are also discarded.", view.Names(members))
+		}
+		highest = max(highest, revision)
+	}
 	return i18n.New("candidate.discards-replacement",
-		"Writes to the other cluster on %s, up to revision %d, are also discarded.", view.Names(members), members[0].Revision().Value)
+		"Writes to the other cluster on %s, up to revision %d, are also discarded.", view.Names(members), highest)
 }

@@ -34,9 +34,15 @@ func (e *entry) dbFacts() (cluster.Known[cluster.DB], cluster.Known[cluster.Haza
 		db.RemovedMembers = []cluster.ID{memberID(e, 1), memberID(e, 2)}
 	}
 	for _, x := range slices.Backward(e.path()) {
-		if x.key != "" {
-			objects.System, objects.Renewed, objects.Objects = x.uid, x.at, 1
+		switch {
+		case x.key == "":
+			continue
+		case x.key == "kube-system":
+			objects.Founded, objects.Objects = x.at, 1
+		case x.byUser && !x.deletes:
+			objects.Objects++
 		}
+		objects.System, objects.Renewed = x.uid, x.at
 	}
 	return cluster.Is(db), cluster.Is(objects)
 }
@@ -91,6 +97,7 @@ func (d disk) facts(member int, hasAuth bool) (cluster.Known[cluster.DataDir], c
 	dir, objects := cluster.DataDir{State: cluster.DirAbsent}, cluster.Known[cluster.Hazards]{}
 	if newest := cmp.Or(d.wal, d.db); newest != nil {
 		dir.State, dir.Modified = cluster.DirData, newest.at
+		d = d.readable()
 		dir.DB, objects = d.db.dbFacts()
 	}
 	if d.wal != nil {
@@ -104,7 +111,11 @@ func (d disk) facts(member int, hasAuth bool) (cluster.Known[cluster.DataDir], c
 
 func (m *model) observeMember(w *stories.World, i int) {
 	d, f := m.disks[i], w.Member(memberName(i))
-	f.Disk, f.Hazards = d.facts(i, m.hasAuth)
+	f.Disk, f.Hazards = d.facts(i, m.hasAuth || d.restarted) // a locked db allows no forecast
+	if d.restarted {
+		f.Live = cluster.Unknown[cluster.LiveMember]("timed out").WithReason(cluster.ReasonSilent)
+		return
+	}
 	if !d.serving {
 		f.Process, f.Live = cluster.Is(cluster.ProcessFacts{}), cluster.Unknown[cluster.LiveMember]("refused").WithReason(cluster.ReasonRefused)
 		return
@@ -124,10 +135,10 @@ func (m *model) observeMember(w *stories.World, i int) {
 
 // observeSnapshot describes a file, which is compared only with the WAL of the member on its host.
 func (m *model) observeSnapshot(e *entry, member int) cluster.SnapshotFacts {
-	s := cluster.SnapshotFacts{Path: fmt.Sprintf("/b/%d.db", e.id), Modified: e.at, Trailer: cluster.TrailerGood}
+	s := cluster.SnapshotFacts{Path: fmt.Sprintf("/b/%d.db", e.id), Modified: m.fileTime(e), Trailer: cluster.TrailerGood}
 	s.DB, s.Hazards = e.dbFacts()
 	for i, d := range m.disks {
-		switch log := d.logged(); {
+		switch log := d.readable().logged(); {
 		case i != member || d.serving || len(log) == 0 || e.restored != d.wal.restored || e.index <= log[0].index:
 		case d.wal.includes(e) || e.includes(d.wal):
 			s.SameHistoryAs = append(s.SameHistoryAs, memberName(i))
@@ -154,12 +165,21 @@ func (m *model) observe() (cluster.Facts, map[string]*entry) {
 	host := cluster.HostFacts{Name: "nas", Reached: cluster.Is(cluster.HostInfo{Clock: w.Facts.At})}
 	for _, e := range m.snapshots {
 		s := m.observeSnapshot(e, m.snapshotHost)
+		if e == m.unreadSnapshot {
+			s = cluster.SnapshotFacts{Path: s.Path, Modified: s.Modified, DB: cluster.Unknown[cluster.DB]("timed out")}
+		}
 		host.Snapshots, stored["snapshot:nas:"+s.Path] = append(host.Snapshots, s), e
 	}
 	for _, d := range m.movedAside {
 		c := cluster.CopyFacts{Path: "/old"}
 		c.Disk, c.Hazards = d.facts(0, m.hasAuth)
 		host.Copies, stored["copy:nas:/old"] = append(host.Copies, c), d.wal
+	}
+	if d := m.oldDir; d.wal != nil {
+		c := cluster.CopyFacts{Path: "/given-up"}
+		c.Disk, c.Hazards = d.facts(0, m.hasAuth)
+		c.Disk.Value.Modified = m.fileTime(d.wal)
+		host.Copies, stored["copy:nas:/given-up"] = append(host.Copies, c), d.wal
 	}
 	if e := m.witnessed; e != nil && !m.disks[1].unreachable {
 		w.Facts.Hosts[1].Witnesses = []cluster.WitnessFacts{{Path: "/w", Revision: cluster.Is(e.revision), At: e.at, Final: m.witnessIsFinal}}

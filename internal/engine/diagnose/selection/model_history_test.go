@@ -99,6 +99,8 @@ type disk struct {
 	damage []cluster.DamageKind
 	// rotten means that the db has silently lost a write.
 	serving, unreachable, rotten bool
+	// restarted means that the member runs, but does not respond.
+	restarted, unreadWAL, unreadDB bool
 }
 
 // model is a cluster with everything that was saved from it, and the truth about its writes.
@@ -122,6 +124,11 @@ type model struct {
 	hasAuth bool
 	// snapshotHost is the member whose host has the snapshots. Above 2, it is a host without a member.
 	snapshotHost int
+	// outlived is the data of a copy that was given up months ago. It is in oldDir or in a snapshot.
+	outlived       *entry
+	oldDir         disk
+	wasCopiedToday bool
+	unreadSnapshot *entry
 }
 
 func (m *model) oneIn(n int) bool { return m.IntN(n) == 0 }
@@ -220,12 +227,22 @@ func newModel(seed uint64) *model {
 	m.hasEmptyEntries = seed%2 == 1
 	m.hasAuth, m.snapshotHost = m.oneIn(4), m.IntN(6)
 	m.ships, m.hasIdentity = m.oneIn(4), m.oneIn(2)
+	past := m.IntN(8)
+	if past == 0 {
+		m.buryPredecessor()
+	}
 	head := m.bootstrap("original", false)
 	for i := range 4 {
 		head = m.next(head, fmt.Sprint("initial-", i))
 		head.byUser = true
 	}
-	m.install(m.next(m.next(m.next(head, "node"), "lease"), "lease"), 0, 1, 2)
+	head = m.next(m.next(m.next(head, "node"), "lease"), "lease")
+	if past == 1 {
+		head = m.giveUpFork(head)
+	}
+	if m.install(head, 0, 1, 2); m.outlived != nil {
+		m.outlive()
+	}
 	m.run(4, 4, 0, 1, 2)
 	earlier := m.disks
 	for range 1 + m.IntN(2) {
@@ -250,6 +267,8 @@ func newModel(seed uint64) *model {
 			m.purge(d)
 		}
 	}
+	m.hideFiles()
+	m.restartSurvivor()
 	return m
 }
 
@@ -329,7 +348,8 @@ func (m *model) restore(snapshot *entry) *entry {
 
 // purge may remove the start of a WAL, and with it the restore or the election that began a fork.
 func (m *model) purge(d *disk) {
-	if m.oneIn(3) {
+	isMonthsOld := m.outlived != nil && d.wal.uid == "original" && d.wal.restored == 0
+	if isMonthsOld || m.oneIn(3) {
 		d.purged = d.db.back(4 + m.IntN(4)).index
 	}
 }
@@ -365,8 +385,10 @@ func (m *model) damage(d *disk) {
 
 func (m *model) String() string {
 	text := fmt.Sprintf("snapshots %v, backups %v, shipped %v, identity %t", m.snapshots, m.backups, m.shipped, m.hasIdentity)
+	text += fmt.Sprintf(", unread %v, outlived %v, copied today %t", m.unreadSnapshot, m.outlived, m.wasCopiedToday)
 	for i, d := range slices.Concat(m.disks[:], m.movedAside) {
 		text += fmt.Sprintf("\ndisk %d: WAL %d..%v, commit %v, db %v %v, serving %t", i+1, d.purged, d.wal, d.commit, d.db, d.damage, d.serving)
+		text += fmt.Sprintf(", restarted %t, unread WAL %t, unread db %t", d.restarted, d.unreadWAL, d.unreadDB)
 	}
 	return text
 }

@@ -106,10 +106,18 @@ func replay(d disk, db *entry) *entry {
 // dataIn returns the data of a stored source, or of a member's own files.
 func (x trial) dataIn(id string) *entry {
 	d := x.disk(cluster.ParseSource(id).Name)
+	if d.isPartlyUnread() && !d.serving || x.isUnread(id) {
+		return nil
+	}
 	if d.db != nil && (d.has(cluster.DamageOtherLog) || d.wal == nil) {
 		return d.db
 	}
 	return cmp.Or(x.stored[id], replay(d, d.db), d.db)
+}
+
+// isUnread reports whether a stored source is the snapshot file that cannot be read.
+func (x trial) isUnread(id string) bool {
+	return x.unreadSnapshot != nil && id == fmt.Sprintf("snapshot:nas:/b/%d.db", x.unreadSnapshot.id)
 }
 
 // result returns the data that a recovery from c would really produce.
@@ -142,20 +150,23 @@ func lacking(data *entry, all []*entry) (written, acknowledged int64) {
 }
 
 // owed returns the writes that "nothing is lost" promises to keep. Without an incident those are all.
-// An incident can destroy writes without a trace, so then only those count that a copy still has.
+// An incident can destroy writes without a trace, so then only those count that a readable copy still has.
 func (x trial) owed(data *entry) (all []*entry) {
+	if x.isGivenUpFork(data) {
+		return slices.DeleteFunc(slices.Clone(x.entries), func(w *entry) bool { return !w.byUser || x.incident != "" })
+	}
 	if x.incident == "" {
 		return x.entries
 	}
 	var copies []*entry
 	for _, d := range x.disks {
-		copies = append(copies, d.commit, d.db)
+		copies = append(copies, d.readable().commit, d.readable().db)
 	}
 	serving := slices.ContainsFunc(x.disks[:], func(d disk) bool { return d.serving })
 	for id, e := range x.stored {
 		// A serving cluster keeps its data, and is compared only with the files that are ahead of it.
 		isLogEnd := id == "vault:newest@end" && e.clusterID == data.clusterID
-		if !x.wasGivenUp(e, data) && (!serving || e.revision > data.revision) && (isLogEnd || !isOldBackup(id, e, data)) {
+		if !x.isUnread(id) && !x.wasGivenUp(e, data) && (!serving || e.revision > data.revision) && (isLogEnd || !isOldBackup(id, e, data)) {
 			copies = append(copies, e)
 		}
 	}
@@ -170,6 +181,10 @@ func (x trial) owed(data *entry) (all []*entry) {
 	return all
 }
 
+// isGivenUpFork reports whether data is the outlived copy of this cluster. The cluster has passed it by renewing
+// Leases, which cannot be told from renewals that the copy has too.
+func (x trial) isGivenUpFork(data *entry) bool { return data == x.outlived && data.uid == "original" }
+
 // isOldBackup reports whether data has passed a backup in the vault, in revision and in time. Such a backup
 // is not downloaded, and stays where it is.
 func isOldBackup(id string, e, data *entry) bool {
@@ -183,12 +198,26 @@ func (x trial) wasGivenUp(e, data *entry) bool {
 	return cluster.OneBumpBehind(data.revision, e.revision) && (!showsRestore || !cluster.HiddenByBump(data.revision, e.revision))
 }
 
-// lostFromIntactDisks returns the most acknowledged writes that one intact disk has and data lacks.
-func (x trial) lostFromIntactDisks(data *entry) (most int64) {
+// visiblyLost returns the most acknowledged writes that data lacks, and that one intact disk, file or witness shows.
+func (x trial) visiblyLost(data *entry) (most int64) {
+	var copies []*entry
 	for _, d := range x.disks {
-		if _, lost := lacking(data, d.wal.path()); d.damage == nil {
-			most = max(most, lost)
+		if d.damage == nil && !d.isPartlyUnread() {
+			copies = append(copies, d.wal)
 		}
+	}
+	for id, e := range x.stored {
+		if !x.isUnread(id) && id != "vault:newest@end" { // only a replay shows the revision of the shipped log
+			copies = append(copies, e)
+		}
+	}
+	if !x.disks[1].unreachable {
+		copies = append(copies, x.witnessed)
+	}
+	for _, e := range copies {
+		writes := slices.DeleteFunc(e.path(), func(w *entry) bool { return !w.byUser && x.isGivenUpFork(data) })
+		_, lost := lacking(data, writes)
+		most = max(most, lost)
 	}
 	return most
 }
@@ -216,8 +245,8 @@ func (x trial) falseStatement(candidates []selection.Candidate) string {
 			return fmt.Sprintf("a revision is not exact: %s claims %d, and has %v", c.ID, c.Revision.Value, data)
 		case c.Loss.Revisions.Value > written:
 			return fmt.Sprintf("the count is no lower bound: %s claims %d, and loses %d", c.ID, c.Loss.Revisions.Value, written)
-		case x.incident == "" && c.Loss.Revisions.Value > 0 && c.Loss.ToAccept() < x.lostFromIntactDisks(data):
-			return fmt.Sprintf("an approval covers too little: %s asks for %d", c.ID, c.Loss.ToAccept())
+		case x.incident == "" && data != nil && c.Loss.Revisions.OK && c.Loss.ToAccept() < x.visiblyLost(data):
+			return fmt.Sprintf("a loss is understated: %s asks for %d", c.ID, c.Loss.ToAccept())
 		case data != nil && c.Loss.HasLimit() && c.Loss.ToAccept() < x.lostAcknowledged(data):
 			return fmt.Sprintf("the count is no upper bound: %s claims %d", c.ID, c.Loss.ToAccept())
 		case !c.Loss.Proven:
@@ -247,9 +276,15 @@ func (x trial) worseChoice() string {
 	}
 	if c.Kind != selection.FromQuorum {
 		maps.Copy(rivals, x.stored)
-		maps.DeleteFunc(rivals, func(id string, e *entry) bool { return x.wasGivenUp(e, kept) || isOldBackup(id, e, kept) })
+		maps.DeleteFunc(rivals, func(id string, e *entry) bool {
+			isHidden := x.isUnread(id) && x.incident != "" // its file time does not show that it has another history
+			return isHidden || x.wasGivenUp(e, kept) || isOldBackup(id, e, kept)
+		})
 	}
 	for i, d := range x.disks {
+		if x.incident != "" {
+			d = d.readable()
+		}
 		rivals["the db of "+memberName(i)] = d.db
 		if d.wal != nil && !d.has(cluster.DamageOtherLog) {
 			rivals[memberName(i)] = cmp.Or(replay(d, d.db), replay(d, nil))
@@ -268,8 +303,29 @@ func (x trial) worseChoice() string {
 	return ""
 }
 
+// revivedPast describes a long outlived copy that is recommended or a rival, or returns "". It takes
+// a readable backup to show that the copy is outlived.
+func (x trial) revivedPast() string {
+	hasLaterBackup := false
+	for id, e := range x.stored {
+		isBackup := cluster.ParseSource(id).Kind != cluster.SourceCopy && !x.isUnread(id)
+		hasLaterBackup = hasLaterBackup || isBackup && e != x.outlived && e.uid == "original"
+	}
+	for _, c := range x.diagnosis.Candidates {
+		switch {
+		case x.outlived == nil || x.stored[c.ID] != x.outlived || !hasLaterBackup:
+		case c.Chosen:
+			return "an outlived copy is recommended: " + c.ID
+		case c.Rival:
+			return "an outlived copy is a rival: " + c.ID
+		}
+	}
+	return ""
+}
+
 // TestNoPromiseIsFalse generates histories with a known truth. Every count must be a lower bound, "nothing
 // is lost" must be true, and a source that is used without being named must keep the most user writes.
+// A copy that was given up months ago must not be offered.
 func TestNoPromiseIsFalse(t *testing.T) {
 	t.Parallel()
 	runs, proofs, unforked, named, failures := 2000, 0, 0, 0, map[string]int{}
@@ -282,12 +338,12 @@ func TestNoPromiseIsFalse(t *testing.T) {
 		if c.Loss.None() {
 			proofs++
 		}
-		if x.incident == "" {
+		if x.incident == "" && !slices.ContainsFunc(x.disks[:], disk.isPartlyUnread) {
 			if unforked++; c.NeedsName {
 				named++
 			}
 		}
-		problem := cmp.Or(x.falseStatement(x.diagnosis.Candidates), x.worseChoice())
+		problem := cmp.Or(x.falseStatement(x.diagnosis.Candidates), x.worseChoice(), x.revivedPast())
 		if problem == "" {
 			continue
 		}
@@ -297,7 +353,7 @@ func TestNoPromiseIsFalse(t *testing.T) {
 			t.Errorf("seed %d, incident %q, %s: %s\n%v\n%v", seed, x.incident, x.diagnosis.Scenario, problem, x.model, x)
 		}
 	}
-	t.Logf("%d histories: %d proofs; %d of %d without a fork need the source to be named", runs, proofs, named, unforked)
+	t.Logf("%d histories: %d proofs; %d of %d without a fork or an unread data dir need the source to be named", runs, proofs, named, unforked)
 	if len(failures) > 0 || proofs < runs/10 || named*50 > unforked {
 		t.Errorf("want at least %d proofs, and at most 2%% named; failures: %v", runs/10, failures)
 	}

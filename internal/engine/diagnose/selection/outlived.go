@@ -14,7 +14,7 @@ const outlivedAfter = 14 * 24 * time.Hour
 // dropOutlived takes the outlived copies out of the choice, if one of them is among the rivals. It reports whether
 // it has done so.
 func (s *sources) dropOutlived(rivals []*source) bool {
-	if s.v.QuorumServing || len(rivals) < 2 || !slices.ContainsFunc(rivals, s.isOutlived) {
+	if len(rivals) < 2 || !slices.ContainsFunc(rivals, s.isOutlived) {
 		return false
 	}
 	for _, x := range s.contenders {
@@ -43,9 +43,23 @@ func (s *sources) hasSucceeded(later, old *source) bool {
 	isOnTheseHosts := s.isExpected(later) || slices.ContainsFunc(later.db.Members, func(e cluster.MemberEntry) bool {
 		return cluster.SharesURL(e.PeerURLs, s.v.Facts.Config.KnownPeerURLs())
 	})
-	_, before := ContentsOf(s.v, old.Candidate)
-	_, now := ContentsOf(s.v, later.Candidate)
-	isOld := !now.Value.Founded.IsZero() && later.data.Written.Sub(now.Value.Founded) >= outlivedAfter
-	isInUse := isOld && before.OK && 3*now.Value.Objects >= before.Value.Objects
-	return isOnTheseHosts && isInUse && !s.isExpected(old)
+	return isOnTheseHosts && s.hasBeenInUse(later, old) && !s.isExpected(old)
+}
+
+// hasBeenInUse reports whether a later cluster is known to be old, and to have a third of the objects of the one before.
+// Any copy of it can show that, because the objects of a backup in the vault are not read.
+func (s *sources) hasBeenInUse(later, old *source) bool {
+	before, read := s.objectsOf(old)
+	return read && slices.ContainsFunc(s.all, func(x *source) bool {
+		now, read := s.objectsOf(x)
+		if !read || now.System != later.data.Cluster || now.Founded.IsZero() {
+			return false
+		}
+		return later.data.Written.Sub(now.Founded) >= outlivedAfter && 3*now.Objects >= before.Objects
+	})
+}
+
+func (s *sources) objectsOf(x *source) (cluster.Hazards, bool) {
+	_, objects := ContentsOf(s.v, x.Candidate)
+	return objects.Get()
 }

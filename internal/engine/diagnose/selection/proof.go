@@ -47,7 +47,7 @@ func (s *sources) everyQuorum(x *source) (facts verdict.Evidence) {
 		add(complete, "disk.log")
 	case confirmedByWitness(v, x.Candidate):
 		last, _ := finalWitness(v)
-		facts = verdict.Observed("witness: "+last.Path, last.Revision)
+		facts = verdict.Observed("witness: "+last.Path, cluster.Is(last.Revision))
 		add([]view.Member{x.wal}, "disk.log")
 	}
 	return facts
@@ -89,7 +89,8 @@ func (e *evidence) missingContainment(x *source) i18n.Text {
 		return i18n.New("candidate.aside-unread",
 			"the cluster was bootstrapped empty, and another data dir on %s could not be read; run `salvor diagnose --budget 5m`", strings.Join(hosts, ", "))
 	}
-	if newer, found := history.NewerDataThan(v, x.data.Revision, x.LastIndex); found && (x.Kind != FromQuorum || v.Facts.AskedLast) {
+	isCurrent := x.Kind != FromQuorum || v.Facts.AskedLast // a quorum may have passed a file that was read after it
+	if newer, found := history.NewerDataThan(v, x.data.Revision, x.LastIndex); found && isCurrent {
 		switch listed := e.find(func(o *source) bool { return o.ID == newer.ID }); {
 		case listed != nil && listed.Integrity == Unusable && x.Kind != FromQuorum:
 			return unusableAhead(newer.ID, newer.Revision, newer.DamagedCopyIndex)
@@ -175,17 +176,15 @@ const maxWitnessAge = time.Minute
 func confirmedByWitness(v view.Cluster, c Candidate) bool {
 	last, found := finalWitness(v)
 	showsItsRevision := c.Integrity == Intact && c.Kind == FromSurvivor // a damaged WAL or a borrowed db may not reach it
-	return found && showsItsRevision && last.Revision.Value <= c.Reached() && last.At.Add(maxWitnessAge).After(c.At)
+	return found && showsItsRevision && last.Revision <= c.Reached() && last.At.Add(maxWitnessAge).After(c.At)
 }
 
 // finalWitness returns the highest record that states that no later write was acknowledged. A witness that only
 // records from time to time proves nothing, because the cluster may have gone on without it.
-func finalWitness(v view.Cluster) (last cluster.WitnessFacts, found bool) {
-	for _, h := range v.Facts.Hosts {
-		for _, w := range h.Witnesses {
-			if w.Final && w.Revision.OK && w.Revision.Value > last.Revision.Value {
-				last, found = w, true
-			}
+func finalWitness(v view.Cluster) (last view.Witness, found bool) {
+	for _, w := range v.Witnesses() {
+		if w.Final && w.Revision > last.Revision {
+			last, found = w, true
 		}
 	}
 	return last, found

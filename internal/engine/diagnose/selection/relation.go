@@ -35,12 +35,14 @@ func (s *sources) weighEvidence(inner, outer *source) choice.Relation {
 	byLogs, mayFollow := s.relateLogs(inner, outer), s.mayFollow(outer, inner)
 	byObjects := choice.RelateObjects(s.v.Facts.Compared, inner.ownContents, outer.contents, mayFollow)
 	isBaseOnly := outer.ownContents == "" // what its base lacks may be in its WAL
+	walMayMakeUp := isBaseOnly && byLogs == choice.ByPosition && !byObjects.Covered()
+	comparisonFailed := s.couldNotBeRead(inner) || s.couldNotBeRead(outer)
 	switch {
 	case byLogs == choice.Contained:
 		return byLogs
-	case byObjects != choice.Unknown && (byObjects.Covered() || !isBaseOnly || byLogs != choice.ByPosition):
+	case byObjects != choice.Unknown && !walMayMakeUp:
 		return byObjects
-	case byLogs == choice.ByPosition && (s.couldNotBeRead(inner) || s.couldNotBeRead(outer)):
+	case byLogs == choice.ByPosition && comparisonFailed:
 		return choice.Unknown
 	case byLogs == choice.ByPosition && s.wasAttempted(inner), byLogs == choice.ByPosition && !s.isDated(inner, outer):
 		return choice.Presumed
@@ -79,13 +81,16 @@ func (s *sources) serveTogether(inner, outer *source) bool {
 	if !outer.wal.Linearizable() || !s.v.SameLineage(inner.wal) || !s.v.SameLineage(outer.wal) || !s.conflicts.membersAgree() {
 		return false
 	}
-	stillReplicates := inner.wal.Running() && !inner.wal.HasFatalDamage() && inner.log().Confirms(outer.log()) && !s.haveForked(inner, outer)
-	return inner.wal.Facts.Live.Value.Leader != 0 || stillReplicates
+	if live, responds := inner.wal.Facts.Live.Get(); responds && live.Leader != 0 {
+		return true
+	}
+	return inner.wal.Running() && !inner.wal.HasFatalDamage() && confirms(inner.wal, outer.wal) && !s.haveForked(inner, outer)
 }
 
 // wasGivenUp reports whether a restore with a revision bump has ended the history of a stored source.
 func (s *sources) wasGivenUp(inner, outer *source) bool {
-	mayBeHidden := s.isHiddenByBump(inner, outer) || inner.hasWAL() && !inner.Revision.OK && history.RestoredByHand(s.v)
+	mayReachFurther := inner.hasWAL() && !inner.Revision.OK && history.RestoredByHand(s.v)
+	mayBeHidden := s.isHiddenByBump(inner, outer) || mayReachFurther
 	return inner.Stored() && outer.data.Supersedes(inner.data) && !mayBeHidden
 }
 
@@ -118,26 +123,35 @@ func (s *sources) haveForked(a, b *source) bool {
 	if changes, _ := s.v.Facts.Compared.Between(a.contents, b.ownContents); changes.Forked {
 		return true
 	}
-	if a.hasWAL() && b.hasWAL() && sameClusterID(a, b) {
+	if a.hasWAL() && b.hasWAL() && !otherClusterID(a, b) {
 		return history.Contradicts(a.wal, b.wal)
 	}
 	return s.dbContradictsWAL(a, b) || s.dbContradictsWAL(b, a)
 }
 
+// sameClusterID reports whether two WALs are known to be from one etcd cluster.
 func sameClusterID(a, b *source) bool {
-	x, _ := a.wal.ClusterID()
-	y, _ := b.wal.ClusterID()
-	return x == y
+	x, knownA := a.wal.ClusterID()
+	y, knownB := b.wal.ClusterID()
+	return knownA && knownB && x == y
+}
+
+// otherClusterID reports whether two WALs are known to be from different etcd clusters.
+func otherClusterID(a, b *source) bool {
+	x, knownA := a.wal.ClusterID()
+	y, knownB := b.wal.ClusterID()
+	return knownA && knownB && x != y
 }
 
 // dbContradictsWAL reports whether the last entry of a source without a WAL cannot be from the history of
 // another's WAL. A restored WAL is skipped, because it counts entries and terms from the start.
 func (s *sources) dbContradictsWAL(x, other *source) bool {
-	db, log, committed := x.db, other.log(), other.wal.CommittedUpTo()
+	db, committed := x.db, other.wal.CommittedUpTo()
 	if x.Kind == FromPages && x.Member == other.Member && other.wal.HasMismatchedWAL() {
 		return true
 	}
-	if !s.sharesIndexes(x, other) || log.Restored > 0 || db.Term == 0 {
+	log, read := other.wal.Log()
+	if !read || !s.sharesIndexes(x, other) || log.Restored > 0 || db.Term == 0 {
 		return false
 	}
 	term := log.TermAt(db.ConsistentIndex)
@@ -157,8 +171,8 @@ func (s *sources) sharesIndexes(x, other *source) bool {
 		return false
 	}
 	if x.Kind == FromVault {
-		id, _ := other.wal.ClusterID()
-		return !x.vault[0].Untrusted && !x.vault[0].Superseded && x.vault[0].ClusterID == id.String()
+		id, known := other.wal.ClusterID()
+		return known && !x.vault[0].Untrusted && !x.vault[0].Superseded && x.vault[0].ClusterID == id.String()
 	}
 	return listsMember(x.db, other.wal)
 }
@@ -192,14 +206,20 @@ func (s *sources) mayDiffer(a, b *source) bool {
 // relateWALs applies raft's rule. Entries that inner has not committed do not count if outer ends in a later
 // term, or stands for a quorum, because no write was acknowledged without a quorum.
 func (s *sources) relateWALs(inner, outer *source) choice.Relation {
+	log, read := inner.wal.Log()
+	if !read {
+		return choice.Unknown
+	}
 	end, committed := inner.wal.Position(), inner.wal.CommittedUpTo()
-	standsForQuorum := outer.Kind == FromQuorum || outer.Kind == FromDisks || inner.Stored() && !outer.Stored() && s.coversEveryQuorum(outer)
+	membersOutweighCopy := inner.Stored() && !outer.Stored() && s.coversEveryQuorum(outer)
+	standsForQuorum := outer.Kind == FromQuorum || outer.Kind == FromDisks || membersOutweighCopy
 	outranks := !outer.wal.Position().Less(end) || standsForQuorum
-	hasCommitted := hasEntry(outer, view.Position{Term: inner.log().TermAt(committed), Index: committed})
 	// A db that is ahead of its WAL has applied entries of which that WAL shows nothing.
-	endsInWAL := end.Index <= inner.log().LastIndex
-	confirmed := outer.log().Confirms(inner.log()) && endsInWAL
-	hasWrites := hasEntry(outer, end) || outranks && endsInWAL && (hasCommitted || confirmed)
+	endsInWAL := end.Index <= log.LastIndex
+	confirmed := confirms(outer.wal, inner.wal) && endsInWAL
+	hasCommitted := confirmed || hasEntry(outer, view.Position{Term: log.TermAt(committed), Index: committed})
+	lacksOnlyUncommitted := outranks && endsInWAL && hasCommitted
+	hasWrites := hasEntry(outer, end) || lacksOnlyUncommitted
 	switch {
 	case !hasWrites || !sameClusterID(inner, outer), hasAppliedMore(inner, outer):
 		return choice.Unknown
@@ -211,18 +231,25 @@ func (s *sources) relateWALs(inner, outer *source) choice.Relation {
 
 // hasAppliedMore reports whether the db of a has a higher revision than b can reach, whatever their logs say.
 func hasAppliedMore(a, b *source) bool {
-	return b.Revision.OK && a.wal.UsableDB() && !a.wal.HasMismatchedWAL() && a.wal.Facts.Disk.Value.DB.Value.Revision > b.Revision.Value
+	db, read := a.wal.DB()
+	reach, exact := b.Revision.Get()
+	return read && exact && a.wal.UsableDB() && !a.wal.HasMismatchedWAL() && db.Revision > reach
 }
 
 // hasEntry reports whether a source's WAL has an entry. One leader has written all entries of a term, so
 // a WAL that ends in that term has it too.
 func hasEntry(x *source, p view.Position) bool {
-	log, end := x.log(), x.wal.Position()
-	if live := x.wal.Facts.Live.Value; x.wal.Linearizable() && live.Term == end.Term { // it has grown since it was read
+	log, read := x.wal.Log()
+	if !read {
+		return false
+	}
+	end := x.wal.Position()
+	if live, responds := x.wal.Facts.Live.Get(); responds && x.wal.Linearizable() && live.Term == end.Term { // it has grown since it was read
 		end.Index = max(end.Index, live.Index)
 	}
 	inRange := p.Term > 0 && p.Index > 0 && !log.StartsAfter(p.Index) && p.Index <= end.Index
-	return inRange && (log.TermAt(p.Index) == p.Term || end.Term == p.Term)
+	hasTerm := log.TermAt(p.Index) == p.Term || end.Term == p.Term
+	return inRange && hasTerm
 }
 
 // sharesWrites reports whether a snapshot has writes of a member's WAL, or of a WAL of the same history.
@@ -233,28 +260,33 @@ func (s *sources) sharesWrites(snapshot, member *source) bool {
 // mayFollow reports whether the positions, revisions and times of two sources fit one history.
 func (s *sources) mayFollow(later, earlier *source) bool {
 	from, to, data := earlier.end(), later.end(), later.data
+	bothAreMembers := earlier.isMembersData() && later.isMembersData()
+	backupAfterMembers := later.Kind == FromVault && !earlier.Stored()
+	// Between two backups, the members' etcd cluster ID says nothing.
+	etcdIDCounts := earlier.Kind == FromVault && (!later.Stored() || earlier.isShippedLog())
 	switch {
 	case later.NeedsPageRecovery, s.isHiddenByBump(earlier, later), s.mayDiffer(earlier, later):
 		return false
 	case earlier.Integrity == Unusable || earlier.NeedsPageRecovery:
 		return data.FitsAfter(earlier.data) && !earlier.wal.HasMismatchedWAL() // its revision is unknown
-	case earlier.isMembersData() && later.isMembersData() && sameClusterID(earlier, later):
+	case bothAreMembers && sameClusterID(earlier, later):
 		outranks := !to.Less(from) || earlier.wal.State == cluster.StateReverted // its later term has added no write
 		return outranks && to.Index >= earlier.wal.CommittedUpTo() && !hasAppliedMore(earlier, later)
-	case later.Kind == FromVault && !earlier.Stored() && (s.isOfOtherEtcd(later) || later.vault[0].Untrusted):
+	case backupAfterMembers && s.isOfOtherEtcd(later), backupAfterMembers && later.vault[0].Untrusted:
 		return false
 	case later.isShippedLog() && s.sharesIndexes(later, earlier):
 		return !data.IsOtherCluster(earlier.data) && from.Less(to)
-	case earlier.Kind == FromVault && (!later.Stored() || earlier.isShippedLog()) && s.isOfOtherEtcd(earlier):
+	case etcdIDCounts && s.isOfOtherEtcd(earlier):
 		hasPassed := earlier.data.Exact && data.Revision >= earlier.data.Revision
-		return !choice.ClearlyAfter(earlier.At, later.At) && (hasPassed || !s.mayBeLeftBehind(earlier))
+		isSettled := hasPassed || !s.mayBeLeftBehind(earlier)
+		return isSettled && !choice.ClearlyAfter(earlier.At, later.At)
 	}
 	data.Written = s.lastWritten(later, earlier)
 	if earlier.hasWAL() && !earlier.Revision.OK && later.Kind == FromVault && choice.ClearlyAfter(earlier.At, later.At) {
 		return false // the backup may lie between its base and the end of its WAL
 	}
-	mayBeRestoredFromIt := later.log().Restored > 0 && !earlier.hasWAL() && !earlier.isShippedLog()
-	if mayBeRestoredFromIt || earlier.isMembersData() && later.isMembersData() {
+	mayBeRestoredFromIt := later.wal.WALShowsRestore() && !earlier.hasWAL() && !earlier.isShippedLog()
+	if mayBeRestoredFromIt || bothAreMembers {
 		data.Index = 0 // they count their entries separately
 	}
 	return data.MayFollow(earlier.data)
@@ -276,12 +308,13 @@ func (s *sources) lastWritten(later, earlier *source) time.Time {
 // isOfOtherEtcd reports whether a restore lies between a backup and the members' data.
 func (s *sources) isOfOtherEtcd(backup *source) bool {
 	id := backup.vault[0].ClusterID
-	return backup.vault[0].Superseded || s.v.Lineage.OK && id != "" && id != s.v.Lineage.Value.String()
+	hasOtherID := s.v.Lineage.OK && id != "" && !s.v.IsLineage(id)
+	return backup.vault[0].Superseded || hasOtherID
 }
 
 // mayBeLeftBehind reports whether a backup of an earlier etcd cluster may hold writes that the operator has not given up.
 func (s *sources) mayBeLeftBehind(backup *source) bool {
-	accepted := backup.vault[0].Superseded || s.v.BuiltBySalvor(s.v.Lineage.Value)
+	accepted := backup.vault[0].Superseded || s.v.LineageBuiltBySalvor()
 	return !accepted && (backup.data.Cluster != "" || history.RestoredByHand(s.v))
 }
 
@@ -290,5 +323,7 @@ func (x *source) end() view.Position { return view.Position{Term: x.data.Term, I
 
 // listsMember reports whether a db's member list contains the member ID on m's disk.
 func listsMember(db cluster.DB, m view.Member) bool {
-	return slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == m.Facts.Disk.Value.MemberID.Value })
+	disk, read := m.Facts.Disk.Get()
+	id, known := disk.MemberID.Get()
+	return read && known && slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == id })
 }

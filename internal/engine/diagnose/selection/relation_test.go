@@ -85,7 +85,7 @@ func TestMembersFollowABackupOfAnotherEtcdOnceTheyHaveItsRevision(t *testing.T) 
 
 func TestBorrowedDBGivesAnExactRevisionOnlyAtTheEndOfTheWAL(t *testing.T) {
 	lender := view.Member{Config: cluster.Member{Name: "m2"}}
-	lender.Facts.Disk.Value.DB = cluster.Is(cluster.DB{Revision: 40, ConsistentIndex: 50})
+	lender.Facts.Disk = cluster.Is(cluster.DataDir{DB: cluster.Is(cluster.DB{Revision: 40, ConsistentIndex: 50})})
 	for lastIndex, want := range map[uint64]bool{50: true, 51: false} {
 		revision, exact := revisionOf(view.Cluster{Members: []view.Member{lender}}, Candidate{Member: "m1", DB: "m2", LastIndex: lastIndex})
 		if revision != 40 || exact != want {

@@ -15,7 +15,8 @@ import (
 // and intact ones whose WAL is missing or from another history.
 func remains(v view.Cluster) (out []Candidate) {
 	for _, m := range v.Members {
-		isOwnBase := m.UsableDB() && m.Facts.Disk.Value.Log.OK && !m.HasMismatchedWAL() && !walStartsAfterDB(m)
+		_, hasWAL := m.Log()
+		isOwnBase := m.UsableDB() && hasWAL && !m.HasMismatchedWAL() && !walStartsAfterDB(m)
 		hasAnyData := !m.HasDamage(cluster.DamageDBMissing) && !m.HasOnlyBlankDB()
 		if !isOwnBase && hasAnyData && v.MayBeOurs(m) {
 			out = append(out, pageRecoveryOf(m))
@@ -29,7 +30,7 @@ func remains(v view.Cluster) (out []Candidate) {
 		if a.position() != b.position() {
 			return b.position().Less(a.position())
 		}
-		return a.Revision.Value > b.Revision.Value
+		return a.Reached() > b.Reached()
 	})
 	return out
 }
@@ -38,16 +39,16 @@ func remains(v view.Cluster) (out []Candidate) {
 // history: a restore can produce the same IDs and terms again, and is detectable only while the WAL
 // still goes back to it.
 func dbMatchesWAL(db cluster.DB, m view.Member) bool {
-	log := m.Facts.Disk.Value.Log.Value
-	switch {
-	case log.Restored > 0, !listsMember(db, m):
+	switch log, read := m.Log(); {
+	case !read, log.Restored > 0, !listsMember(db, m):
 		return false
 	case db.ConsistentIndex > log.LastIndex:
 		return db.Term == 0 || db.Term >= log.TermAt(min(log.Commit, log.LastIndex)) // etcd 3.4 stores no term in the db
 	case db.ConsistentIndex < log.FirstIndex:
 		return db.Term > 0 && db.Term <= log.TermAt(log.FirstIndex)
+	default:
+		return db.Term > 0 && db.Term == log.TermAt(db.ConsistentIndex)
 	}
-	return db.Term > 0 && db.Term == log.TermAt(db.ConsistentIndex)
 }
 
 // staleBackupAge is the age from which a backup loses more than a few damaged pages do.
@@ -72,19 +73,18 @@ func PagesAhead(candidates []Candidate) (pages Candidate, found bool) {
 
 // pageRecoveryOf returns the candidate for a member's damaged db, or for its db without a usable WAL.
 func pageRecoveryOf(m view.Member) Candidate {
-	d := m.Facts.Disk.Value
 	c := Candidate{ID: "remains:" + m.Config.Name, Kind: FromPages, Host: m.Config.Host, Member: m.Config.Name, Path: m.Config.DataDir,
-		At: dataDirModTime(m), Revision: cluster.Unknown[int64]("the db is damaged; the revision is known only after page recovery"),
+		At: modTime(m.Facts.Disk), Revision: cluster.Unknown[int64]("the db is damaged; the revision is known only after page recovery"),
 		Integrity: Partial, DB: m.Config.Name, NeedsPageRecovery: !m.UsableDB(), Why: describeRemains(m)}
-	if d.Log.OK && c.NeedsPageRecovery {
+	if _, hasWAL := m.Log(); hasWAL && c.NeedsPageRecovery {
 		c.Log = m.Config.Name // replayed on the recovered db as far as possible
 	}
-	if d.DB.OK {
-		c.LastTerm, c.LastIndex = d.DB.Value.Term, d.DB.Value.ConsistentIndex
+	if db, read := m.DB(); read {
+		c.LastTerm, c.LastIndex = db.Term, db.ConsistentIndex
 		if c.NeedsPageRecovery {
-			c.MinRevision = d.DB.Value.Revision
+			c.MinRevision = db.Revision
 		} else {
-			c.Revision = cluster.Is(d.DB.Value.Revision)
+			c.Revision = cluster.Is(db.Revision)
 		}
 	}
 	return c
@@ -97,6 +97,8 @@ func describeRemains(m view.Member) i18n.Text {
 	case !m.UsableDB():
 		return i18n.New("candidate.remains",
 			"never chosen automatically: the db is damaged. Its readable pages can be recovered, but there is no way to tell what is missing. Look for a backup first; --source %s selects it", cmdline.QuoteShell(source))
+	case m.HasUnreadWAL():
+		return i18n.Textf("not chosen: the db is intact, but its WAL could not be read. Make it readable first; --source %s uses the db alone", cmdline.QuoteShell(source))
 	case m.HasMismatchedWAL():
 		return i18n.New("candidate.remains-alone",
 			"never chosen automatically: the db is intact, but its WAL belongs to another history. Look for a newer backup first; --source %s uses the db as it is", cmdline.QuoteShell(source))
@@ -111,6 +113,8 @@ func remainsDoubt(m view.Member) i18n.Text {
 	case !m.UsableDB():
 		return i18n.New("candidate.remains-doubt",
 			"This data comes from the readable pages of the damaged db of %s and cannot be verified. Objects may be missing, damaged or outdated, and deleted objects may reappear.", m.Config.Name)
+	case m.HasUnreadWAL():
+		return i18n.Textf("The WAL of %s could not be read. An unknown number of writes that had not reached its db are lost.", m.Config.Name)
 	case m.HasMismatchedWAL():
 		return i18n.New("candidate.remains-alone-doubt",
 			"The db of %s is used as it is. Its WAL belongs to another history, and only you can decide which of the two has the data you need. Both are kept.", m.Config.Name)

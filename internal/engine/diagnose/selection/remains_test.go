@@ -9,7 +9,7 @@ import (
 
 func TestDBWithinAWALMustHaveItsTerm(t *testing.T) {
 	var m view.Member
-	m.Facts.Disk.Value.MemberID.Value = 1
+	m.Facts.Disk = cluster.Is(cluster.DataDir{MemberID: cluster.Is[cluster.ID](1)})
 	m.Facts.Disk.Value.Log = cluster.Is(cluster.Log{FirstIndex: 1, LastIndex: 20, Terms: []cluster.TermStart{{Term: 3, From: 10}}})
 	for name, c := range map[string]struct {
 		index, term uint64

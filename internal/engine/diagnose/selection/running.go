@@ -21,9 +21,9 @@ func inPlace(v view.Cluster) []Candidate {
 func quorumCandidate(v view.Cluster) Candidate {
 	c := Candidate{ID: "quorum", Kind: FromQuorum, Integrity: Intact, At: v.Facts.At}
 	for _, m := range v.Members {
-		if v.SameLineage(m) && m.Linearizable() && m.Facts.Live.Value.Revision >= c.Revision.Value {
-			c.Revision = cluster.Is(m.Facts.Live.Value.Revision)
-			c.LastTerm, c.LastIndex = m.Facts.Live.Value.Term, m.Facts.Live.Value.Index
+		if live, responds := m.Facts.Live.Get(); responds && v.SameLineage(m) && m.Linearizable() && live.Revision >= c.Reached() {
+			c.Revision = cluster.Is(live.Revision)
+			c.LastTerm, c.LastIndex = live.Term, live.Index
 			c.Member, c.Host = m.Config.Name, m.Config.Host
 		}
 	}
@@ -48,7 +48,7 @@ func disksCandidate(v view.Cluster) (Candidate, bool) {
 			own := survivor(v, m)
 			c.Revision, c.MinRevision = own.Revision, own.MinRevision
 		}
-		if at := dataDirModTime(m); at.After(c.At) {
+		if at := modTime(m.Facts.Disk); at.After(c.At) {
 			c.At = at
 		}
 	}

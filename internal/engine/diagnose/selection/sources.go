@@ -49,7 +49,8 @@ func newSources(v view.Cluster, conflicts Conflicts) *sources {
 	}
 	fetched := s.fetchedBackups()
 	for _, x := range s.all {
-		if x.competes = s.mayCompete(x) && (x.Kind != FromVault || !fetched[x.vault[0]]); x.competes {
+		hasFile := x.Kind == FromVault && fetched[x.vault[0]]
+		if x.competes = s.mayCompete(x) && !hasFile; x.competes {
 			s.contenders = append(s.contenders, x)
 		}
 	}
@@ -59,34 +60,34 @@ func newSources(v view.Cluster, conflicts Conflicts) *sources {
 // describe adds the evidence to a candidate.
 func (s *sources) describe(c Candidate, vault []*cluster.BackupFacts) *source {
 	v := s.v
-	db, objects := ContentsOf(v, c)
-	x := &source{Candidate: c, vault: vault, data: choice.Copy{Cluster: objects.Value.System, Revision: c.Reached(),
-		Written: objects.Value.Renewed, Backup: c.isBackup(), Unverified: c.NeedsPageRecovery}}
+	base, data := ContentsOf(v, c)
+	x := &source{Candidate: c, vault: vault, data: choice.Copy{Revision: c.Reached(), Backup: c.isBackup(), Unverified: c.NeedsPageRecovery}}
 	x.ownContents, x.contents = comparedAs(v, c)
-	switch c.Kind {
+	objects, hasObjects := data.Get()
+	if hasObjects {
+		x.data.Cluster, x.data.Written = objects.System, objects.Renewed
+	}
+	switch db, hasDB := base.Get(); c.Kind {
 	case FromQuorum, FromDisks, FromSurvivor:
-		x.wal = v.Member(c.Member)
-		uid, _ := view.DataUID(x.wal)
-		x.data.Cluster = cmp.Or(uid, x.data.Cluster)
-		if c.Kind != FromSurvivor {
-			x.data.Written = x.wal.Facts.Hazards.Value.Renewed
-		}
-		if x.wal.Facts.Disk.Value.Log.Value.Restored > 0 {
-			x.data.Written = x.At // a restored db keeps the backup's Leases until Kubernetes runs again
-		}
+		x.describeMember(v.Member(c.Member))
 	case FromCopy:
 		if f, _ := v.Facts.Copy(c.Host, c.Path); f.WAL() != "" {
 			x.wal = view.Member{Config: cluster.Member{Name: c.ID}, Facts: cluster.MemberFacts{Disk: f.Disk}}
-		} else {
-			x.db = db.Value
+		} else if hasDB {
+			x.db = db
 		}
 	case FromVault:
 		x.db = cluster.DB{Term: c.LastTerm, ConsistentIndex: c.LastIndex}
 	case FromSnapshot, FromPages:
-		if x.db = db.Value; objects.Value.Objects > 0 {
-			x.data.Cluster = choice.ClusterOf(objects.Value.System, db.Value.Revision)
+		if hasDB {
+			x.db = db
 		}
-		x.data.Unverified = x.data.Unverified || lacksChecksum(v, c) || v.Member(c.Member).HasMismatchedWAL()
+		if hasObjects && objects.Objects > 0 {
+			x.data.Cluster = choice.ClusterOf(objects.System, x.db.Revision)
+		}
+		m := v.Member(c.Member)
+		isInDoubt := c.Kind == FromPages && (m.HasMismatchedWAL() || m.HasUnreadWAL()) // the WAL beside it may have more
+		x.data.Unverified = x.data.Unverified || lacksChecksum(v, c) || isInDoubt
 	}
 	x.data.Term, x.data.Index = cmp.Or(c.LastTerm, x.db.Term), cmp.Or(c.LastIndex, x.db.ConsistentIndex)
 	x.data.Exact = c.Revision.OK && !x.wal.Running() // a running member's revision and index are read at different times
@@ -100,6 +101,19 @@ func (s *sources) describe(c Candidate, vault []*cluster.BackupFacts) *source {
 		x.data.Cluster = choice.ClusterOf(m.KubeSystemUID, m.Revision)
 	}
 	return x
+}
+
+// describeMember adds the evidence of the member whose WAL ends the data.
+func (x *source) describeMember(m view.Member) {
+	x.wal = m
+	uid, _ := view.DataUID(m)
+	x.data.Cluster = cmp.Or(uid, x.data.Cluster)
+	switch objects, read := m.Facts.Hazards.Get(); {
+	case m.WALShowsRestore():
+		x.data.Written = x.At // a restored db keeps the backup's Leases until Kubernetes runs again
+	case read && x.Kind != FromSurvivor:
+		x.data.Written = objects.Renewed
+	}
 }
 
 // mayCompete reports whether a source takes part in the choice.
@@ -125,7 +139,9 @@ func (s *sources) fetchedBackups() map[*cluster.BackupFacts]bool {
 	fetched := map[*cluster.BackupFacts]bool{}
 	for _, x := range s.all {
 		for _, b := range x.vault {
-			fetched[b] = fetched[b] || x.Kind == FromSnapshot && x.Integrity != Unusable
+			if x.Kind == FromSnapshot && x.Integrity != Unusable {
+				fetched[b] = true
+			}
 		}
 	}
 	return fetched
@@ -140,18 +156,25 @@ func (s *sources) isExpected(x *source) bool {
 // cluster that the operator has not given up.
 func (s *sources) isOtherHistory(x *source) bool {
 	v := s.v
-	if v.BuiltBySalvor(v.Lineage.Value) || x.wal.Separate {
+	if v.LineageBuiltBySalvor() || x.wal.Separate {
 		return false
 	}
 	sameCluster := x.data.Cluster != "" && x.data.Cluster == FoundIdentity(v.Facts).KubeSystemUID
+	log, read := x.wal.Log()
+	mayHaveWrites := !read || log.Writes > 0
 	// An unusable member cannot be replayed to read its identity.
-	mayBeLeftOut := x.data.Cluster == "" && x.log().Writes > 0 && (history.RestoredByHand(v) || x.Integrity == Unusable)
-	return sameCluster || mayBeLeftOut
+	mayBeLeftOut := history.RestoredByHand(v) || x.Integrity == Unusable
+	unidentified := x.data.Cluster == "" && mayHaveWrites && mayBeLeftOut
+	return sameCluster || unidentified
 }
 
-func (x *source) log() cluster.Log { return x.wal.Facts.Disk.Value.Log.Value }
+// mayAdvance reports whether a source's member may still apply writes. One that hangs at its start applies none.
+func (x *source) mayAdvance() bool { return x.wal.Running() && x.wal.State != cluster.StateStuck }
 
-func (x *source) hasWAL() bool { return x.wal.Facts.Disk.Value.Log.OK }
+func (x *source) hasWAL() bool {
+	_, read := x.wal.Log()
+	return read
+}
 
 // logEnd returns the end of the shipped log if the source is that end, or was replayed up to it.
 func (x *source) logEnd() *cluster.BackupFacts {

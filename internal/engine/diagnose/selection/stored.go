@@ -56,6 +56,7 @@ func snapshotCandidates(v view.Cluster) []Candidate {
 func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFacts) Candidate {
 	c := Candidate{ID: view.SnapshotID(h.Name, s.Path), Kind: FromSnapshot, Host: h.Name,
 		Path: s.Path, SHA256: s.SHA256, At: s.Modified, Integrity: Intact}
+	db, read := s.DB.Get()
 	switch {
 	case s.Unfinished:
 		return c.refused(i18n.New("candidate.unfinished",
@@ -71,13 +72,13 @@ func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFa
 			"not usable yet: it is an archive (%s). Extract it, then diagnose again", s.Packed))
 	case view.IsUnread(s):
 		return c.refused(history.UnreadText(s.DB.Explain()))
-	case !s.DB.OK:
+	case !read:
 		return c.refused(i18n.New("candidate.no-snapshot", "unusable: not an etcd snapshot (%s)", s.DB.Explain()))
 	}
-	c.Revision = cluster.Is(s.DB.Value.Revision)
+	c.Revision = cluster.Is(db.Revision)
 	c.Loss = Loss{Since: c.At, SinceIsFileTime: true}
 	if !s.Origin.Replayed {
-		c.dateByData(s.Hazards.Value.Renewed)
+		c.dateByData(s.Hazards)
 	}
 	if view.PartlyRead(s) || s.Trailer == cluster.TrailerMissing {
 		c.Integrity = Partial
@@ -88,7 +89,7 @@ func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFa
 			"unusable: the content does not match its trailing sha256; the file was modified or truncated"))
 	case len(s.Damage) > 0:
 		return c.refused(i18n.New("candidate.damaged", "unusable: damaged (%s)", s.Damage[0].Explain()))
-	case !v.OfThisCluster(s.DB.Value.Members) && !isStandbyCopy(v, s):
+	case !v.OfThisCluster(db.Members) && !isStandbyCopy(v, s):
 		c.OnlyByName = s.Trailer == cluster.TrailerGood
 		return c.refused(history.OtherClusterText())
 	case isOfReplacement(v, s.Hazards), isUnexpected(v, c.ID, s):
@@ -141,17 +142,25 @@ func unreadNewerSnapshot(v view.Cluster, c *source) (newest view.Snapshot, found
 	for _, h := range v.Facts.Hosts {
 		for _, s := range h.Snapshots {
 			// Only the file time is known about a snapshot that was not read at all.
-			savedLater := view.IsUnread(s) && !view.IsDanglingLink(s) && s.Modified.After(since) && (c.Stored() || !v.NoNeedToRead(s))
-			// A partly read snapshot has a revision, but its digest is not verified. It must be read
-			// if it would beat c, or if it is c.
-			wouldWin := s.DB.Value.Revision > c.Reached() && !v.NoNeedToRead(s)
-			needsVerifying := view.PartlyRead(s) && v.OfThisCluster(s.DB.Value.Members) && (wouldWin || c.isSnapshotFile(h.Name, s))
-			if (savedLater || needsVerifying) && (!found || s.Modified.After(newest.Modified)) {
+			mayMatter := c.Stored() || !v.NoNeedToRead(s)
+			savedLater := view.IsUnread(s) && !view.IsDanglingLink(s) && s.Modified.After(since) && mayMatter
+			isNewest := !found || s.Modified.After(newest.Modified)
+			if isNewest && (savedLater || needsVerifying(v, h.Name, s, c)) {
 				newest, found = view.Snapshot{Host: h.Name, SnapshotFacts: s}, true
 			}
 		}
 	}
 	return newest, found
+}
+
+// needsVerifying reports whether a partly read snapshot would beat c, or is c. It has a revision, but its digest is not verified.
+func needsVerifying(v view.Cluster, host string, s cluster.SnapshotFacts, c *source) bool {
+	revision, isOwn := v.OwnRevisionIn(s)
+	if !isOwn || !view.PartlyRead(s) {
+		return false
+	}
+	wouldWin := revision > c.Reached() && !v.NoNeedToRead(s)
+	return wouldWin || c.isSnapshotFile(host, s)
 }
 
 // copyCandidates returns a candidate for each data dir that an operator has copied or moved aside.
@@ -172,18 +181,19 @@ func copyCandidates(v view.Cluster) []Candidate {
 }
 
 func copyCandidate(v view.Cluster, f history.DirCopy) Candidate {
-	c := Candidate{ID: f.ID, Kind: FromCopy, Host: f.Host, Path: f.Path, At: f.Disk.Value.Modified, Integrity: Partial}
-	if !f.Refusal.IsZero() {
+	c := Candidate{ID: f.ID, Kind: FromCopy, Host: f.Host, Path: f.Path, At: modTime(f.Disk), Integrity: Partial}
+	db, hasDB := view.DBOf(f.Disk)
+	if !hasDB || !f.Refusal.IsZero() {
 		return c.refused(f.Refusal)
 	}
 	c.Revision, c.LastTerm, c.LastIndex = cluster.Is(f.Revision), f.End.Term, f.End.Index
-	db, log := f.Disk.Value.DB.Value, f.Disk.Value.Log.Value
+	log, hasLog := view.LogOf(f.Disk)
 	if measured, _ := v.Facts.Compared.Measured(c.ID); measured.Revision > 0 {
-		c.Revision.Value = measured.Revision
-	} else if f.Revision > db.Revision && !log.Exact {
+		c.Revision = cluster.Is(measured.Revision)
+	} else if isForecast := hasLog && log.Exact; f.Revision > db.Revision && !isForecast {
 		c.setMinRevision(db.Revision)
 	}
 	c.Loss = Loss{Since: c.At, SinceIsFileTime: true}
-	c.dateByData(f.Hazards.Value.Renewed)
+	c.dateByData(f.Hazards)
 	return c
 }

@@ -15,9 +15,10 @@ import (
 func memberCandidates(v view.Cluster, conflicts Conflicts) []Candidate {
 	var own, others []Candidate
 	for _, m := range v.Members {
+		live, responds := m.Facts.Live.Get()
 		switch _, hasWAL := m.ClusterID(); {
-		case conflicts.InProcess && m.RunsOnDeletedFiles() && v.SameLineage(m):
-			own = append(own, processCandidate(v, m))
+		case responds && conflicts.InProcess && m.RunsOnDeletedFiles() && v.SameLineage(m):
+			own = append(own, processCandidate(v, m, live))
 		case !m.HasData() || m.Replaced || !hasWAL:
 		case v.SameLineage(m):
 			own = append(own, survivor(v, m))
@@ -38,12 +39,13 @@ func memberCandidates(v view.Cluster, conflicts Conflicts) []Candidate {
 }
 
 func isServingLeader(m view.Member) bool {
-	return m.Linearizable() && m.Facts.Live.Value.Leader == m.Facts.Live.Value.MemberID
+	live, responds := m.Facts.Live.Get()
+	return responds && m.Linearizable() && live.Leader == live.MemberID
 }
 
 // processCandidate returns the deleted files that a member still has open.
-func processCandidate(v view.Cluster, m view.Member) Candidate {
-	name, live := m.Config.Name, m.Facts.Live.Value
+func processCandidate(v view.Cluster, m view.Member, live cluster.LiveMember) Candidate {
+	name := m.Config.Name
 	return Candidate{ID: m.SourceID(), Kind: FromSurvivor, Integrity: Partial, Host: m.Config.Host, Member: name, Path: m.Config.DataDir,
 		Log: name, DB: name, Revision: cluster.Is(live.Revision), LastTerm: live.Term, LastIndex: live.Index, At: v.Facts.At}
 }
@@ -67,7 +69,7 @@ func (c Candidate) betterThan(o Candidate) bool {
 func survivor(v view.Cluster, m view.Member) Candidate {
 	p := m.Position()
 	c := Candidate{ID: m.SourceID(), Kind: FromSurvivor, Host: m.Config.Host, Member: m.Config.Name,
-		Path: m.Config.DataDir, LastTerm: p.Term, LastIndex: p.Index, At: dataDirModTime(m),
+		Path: m.Config.DataDir, LastTerm: p.Term, LastIndex: p.Index, At: modTime(m.Facts.Disk),
 		Log: m.Config.Name, Integrity: Partial}
 	dbMember, hasDB := dbFor(v, m)
 	switch base, hasSnapshotBase := baseFor(v, m); {
@@ -92,24 +94,33 @@ func survivor(v view.Cluster, m view.Member) Candidate {
 // revisionOf returns the revision of a survivor if a replay or a forecast has shown it. Otherwise it returns
 // that of its base, because failed transactions, elections and lease grants are entries without a revision.
 func revisionOf(v view.Cluster, c Candidate) (revision int64, exact bool) {
-	m, lender := v.Member(c.Member), v.Member(c.DB)
-	log := m.Facts.Disk.Value.Log.Value
+	if c.DB == c.Member {
+		return revisionOfOwnFiles(v.Member(c.Member))
+	}
+	base, _ := ContentsOf(v, c)
+	db, read := base.Get()
+	if !read {
+		return 0, false
+	}
+	return db.Revision, c.Base == nil && db.ConsistentIndex == c.LastIndex
+}
+
+// revisionOfOwnFiles is revisionOf for a member's WAL on its own db.
+func revisionOfOwnFiles(m view.Member) (revision int64, exact bool) {
+	live, responds := m.Facts.Live.Get()
+	forecast, hasForecast := m.Revision().Get()
+	log, hasLog := m.Log()
+	walIsCounted := hasLog && (log.Exact || log.RevisionsBeyondDB == 0)
+	walIsGone := !hasLog && !m.HasUnreadWAL()
 	switch {
-	case c.Base != nil:
-		return v.SnapshotFiles[view.SnapshotID(c.Base.Host, c.Base.Path)].DB.Value.Revision, false
-	case c.DB == "":
-		return 0, false
-	case c.DB != c.Member:
-		db := lender.Facts.Disk.Value.DB.Value
-		return db.Revision, db.ConsistentIndex == c.LastIndex
-	case m.Linearizable():
-		return m.Facts.Live.Value.Revision, true
-	case m.Replayed.Revision > 0 && !m.Facts.Live.OK:
+	case responds && m.Linearizable():
+		return live.Revision, true
+	case m.Replayed.Revision > 0 && !responds:
 		return m.Replayed.Revision, true
-	case !m.UsableDB():
+	case !m.UsableDB() || !hasForecast:
 		return 0, false
-	case log.Exact || log.RevisionsBeyondDB == 0:
-		return m.Revision().Value, true
+	case walIsCounted, walIsGone:
+		return forecast, true
 	}
 	return m.AppliedRevision(), false
 }
@@ -120,36 +131,48 @@ func dbFor(v view.Cluster, m view.Member) (view.Member, bool) {
 	if m.UsableDB() && !walStartsAfterDB(m) && !m.HasMismatchedWAL() {
 		return m, true
 	}
-	if !m.Facts.Disk.Value.Log.OK {
+	log, read := m.Log()
+	if !read {
 		return view.Member{}, false
 	}
-	log := m.Facts.Disk.Value.Log.Value
 	var best view.Member
-	found := false
+	found, mostApplied := false, uint64(0)
 	for _, o := range v.Members {
-		// A db that has lost its WAL has no cluster ID, so it must match m's WAL instead.
-		sameCluster := v.SameLineage(o) || v.HasDBWithoutWAL(o) && dbMatchesWAL(o.Facts.Disk.Value.DB.Value, m)
-		// A snapshot received from the leader is valid only with the receiver's own WAL, and a db
-		// from another history with no WAL at all.
-		canLend := o.UsableDB() && o.Facts.Disk.Value.DB.OK && o.Facts.Disk.Value.Received == "" && !o.HasMismatchedWAL()
-		if !sameCluster || !canLend || history.Contradicts(m, o) || !history.ObjectsContradict(v, m, o).IsZero() {
-			continue
-		}
-		applied := o.Facts.Disk.Value.DB.Value.ConsistentIndex
-		if log.Continues(applied) && (!found || applied > best.Facts.Disk.Value.DB.Value.ConsistentIndex) {
-			best, found = o, true
+		db, canLend := lendableDB(v, o, m)
+		isBetter := !found || db.ConsistentIndex > mostApplied
+		if canLend && log.Continues(db.ConsistentIndex) && isBetter {
+			best, found, mostApplied = o, true, db.ConsistentIndex
 		}
 	}
-	if (!found || !shareRequests(m, best)) && walHasAllWrites(m) && !m.HasMismatchedWAL() {
+	hasConfirmedLender := found && shareRequests(m, best)
+	if !hasConfirmedLender && walHasAllWrites(m) && !m.HasMismatchedWAL() {
 		return m, true
 	}
 	return best, found
 }
 
+// lendableDB returns the db of a lender, and whether it is usable and fits the history of m's WAL.
+func lendableDB(v view.Cluster, lender, m view.Member) (cluster.DB, bool) {
+	disk, read := lender.Facts.Disk.Get()
+	db, hasDB := disk.DB.Get()
+	// A snapshot received from the leader is valid only with the receiver's own WAL, and a db
+	// from another history with no WAL at all.
+	if !read || !hasDB || !lender.UsableDB() || disk.Received != "" || lender.HasMismatchedWAL() {
+		return cluster.DB{}, false
+	}
+	// A db that has lost its WAL has no cluster ID, so it must match m's WAL instead.
+	matchesWAL := v.HasDBWithoutWAL(lender) && dbMatchesWAL(db, m)
+	sameCluster := v.SameLineage(lender) || matchesWAL
+	return db, sameCluster && !history.Contradicts(m, lender) && history.ObjectsContradict(v, m, lender).IsZero()
+}
+
 // shareRequests reports whether the WAL of one member confirms that of the other.
-func shareRequests(a, b view.Member) bool {
-	x, y := a.Facts.Disk.Value.Log.Value, b.Facts.Disk.Value.Log.Value
-	return x.Confirms(y) || y.Confirms(x)
+func shareRequests(a, b view.Member) bool { return confirms(a, b) || confirms(b, a) }
+
+// confirms reports whether the WAL of one member is known to have the last request of an earlier one.
+func confirms(later, earlier view.Member) bool {
+	x, y, read := view.Logs(later, earlier)
+	return read && x.Confirms(y)
 }
 
 // HostOfLogWithoutDB returns the host of the most advanced intact WAL that has no base, or "".
@@ -163,15 +186,15 @@ func HostOfLogWithoutDB(v view.Cluster) string {
 
 // baseFor returns the newest snapshot that m's WAL can be replayed on, for a member without a db.
 func baseFor(v view.Cluster, m view.Member) (best view.Snapshot, found bool) {
-	if !m.WALIntact() {
+	log, read := m.Log()
+	if !read || !m.WALIntact() {
 		return best, false
 	}
-	log := m.Facts.Disk.Value.Log.Value
-	end := shippedLogEnd(v)
-	shipped := end != nil && !end.Superseded && v.Lineage.OK && end.ClusterID == v.Lineage.Value.String()
+	end, mostApplied := shippedLogEnd(v), uint64(0)
+	shipped := end != nil && !end.Superseded && v.IsLineage(end.ClusterID)
 	for _, b := range v.Snapshots() {
-		db := b.DB.Value
-		if !v.IsIntactSnapshot(b) || db.ConsistentIndex < log.FirstIndex || db.ConsistentIndex >= log.LastIndex {
+		db, read := b.DB.Get()
+		if !read || !v.IsIntactSnapshot(b) || db.ConsistentIndex < log.FirstIndex || db.ConsistentIndex >= log.LastIndex {
 			continue
 		}
 		sameTerm := log.TermAt(db.ConsistentIndex) == db.Term
@@ -180,8 +203,8 @@ func baseFor(v view.Cluster, m view.Member) (best view.Snapshot, found bool) {
 		fromOwnShippedLog := shipped && b.Origin.Replayed && sameTerm
 		sharesWrites := sharesHistory(v, b.SnapshotFacts, m) && (sameTerm || db.Term == 0)
 		fits := fromOwnShippedLog || sharesWrites
-		if listsMember(db, m) && fits && db.ConsistentIndex > best.DB.Value.ConsistentIndex {
-			best, found = b, true
+		if listsMember(db, m) && fits && db.ConsistentIndex > mostApplied {
+			best, found, mostApplied = b, true, db.ConsistentIndex
 		}
 	}
 	return best, found
@@ -189,9 +212,10 @@ func baseFor(v view.Cluster, m view.Member) (best view.Snapshot, found bool) {
 
 // sharesHistory reports whether a snapshot shares writes with m's WAL, or with a WAL of the same history.
 func sharesHistory(v view.Cluster, b cluster.SnapshotFacts, m view.Member) bool {
-	return slices.ContainsFunc(v.Members, func(o view.Member) bool {
-		own, other := m.Facts.Disk.Value.Log.Value, o.Facts.Disk.Value.Log.Value
-		coversBoth := other.LastIndex >= min(b.DB.Value.ConsistentIndex, own.LastIndex) // they may have split after its end
+	db, hasDB := b.DB.Get()
+	return hasDB && slices.ContainsFunc(v.Members, func(o view.Member) bool {
+		own, other, read := view.Logs(m, o)
+		coversBoth := read && other.LastIndex >= min(db.ConsistentIndex, own.LastIndex) // they may have split after its end
 		linked := o.Config.Name == m.Config.Name || coversBoth && shareRequests(m, o)
 		return slices.Contains(b.SameHistoryAs, o.Config.Name) && v.SameLineage(o) && linked && !history.Contradicts(m, o)
 	})
@@ -199,28 +223,33 @@ func sharesHistory(v view.Cluster, b cluster.SnapshotFacts, m view.Member) bool 
 
 // walHasAllWrites reports whether all of a member's data can be rebuilt from its WAL alone.
 func walHasAllWrites(m view.Member) bool {
-	d := m.Facts.Disk.Value
-	dbIsAhead := d.DB.OK && d.DB.Value.ConsistentIndex > d.Log.Value.LastIndex
-	return d.Log.OK && d.Log.Value.FromBootstrap && !dbIsAhead
+	log, hasLog := m.Log()
+	db, hasDB := m.DB()
+	dbIsAhead := hasDB && db.ConsistentIndex > log.LastIndex
+	return hasLog && log.FromBootstrap && !dbIsAhead
 }
 
 // logOutweighsDB reports whether a WAL that goes back to the bootstrap has more writes than the db
 // from another history that is in the same data dir.
 func logOutweighsDB(m view.Member) bool {
-	d := m.Facts.Disk.Value
-	return m.HasMismatchedWAL() && m.WALIntact() && d.Log.Value.FromBootstrap && 1+d.Log.Value.Writes > d.DB.Value.Revision
+	log, hasLog := m.Log()
+	db, hasDB := m.DB()
+	dbHasMore := hasDB && db.Revision >= 1+log.Writes
+	return hasLog && m.HasMismatchedWAL() && m.WALIntact() && log.FromBootstrap && !dbHasMore
 }
 
 // walStartsAfterDB reports whether there is a gap between a member's db and the start of its WAL.
 // The gap was covered by a snapshot from the leader.
 func walStartsAfterDB(m view.Member) bool {
-	d := m.Facts.Disk.Value
-	return d.DB.OK && d.Log.OK && d.Log.Value.StartsAfter(d.DB.Value.ConsistentIndex)
+	log, hasLog := m.Log()
+	db, hasDB := m.DB()
+	return hasLog && hasDB && log.StartsAfter(db.ConsistentIndex)
 }
 
-func dataDirModTime(m view.Member) time.Time {
-	if !m.Facts.Disk.OK {
-		return time.Time{}
+// modTime returns when a data dir was last written, or zero if that is unknown.
+func modTime(disk cluster.Known[cluster.DataDir]) time.Time {
+	if d, read := disk.Get(); read {
+		return d.Modified
 	}
-	return m.Facts.Disk.Value.Modified
+	return time.Time{}
 }

@@ -17,7 +17,7 @@ import (
 func vaultCandidates(v view.Cluster) []Candidate {
 	var out []Candidate
 	otherClusters := ForeignBackups(v)
-	for _, b := range v.Facts.Backups.Value {
+	for _, b := range v.ListedBackups() {
 		c := Candidate{ID: view.VaultID(b), Kind: FromVault, SHA256: b.SHA256, Revision: cluster.Is(b.Revision), At: b.Created,
 			LastTerm: b.LastTerm, LastIndex: b.LastIndex,
 			Integrity: Partial, Loss: Loss{Since: b.Created}}
@@ -50,14 +50,14 @@ func vaultCandidates(v view.Cluster) []Candidate {
 // The cluster's own identity is the first of: the one that the vault has accepted, the one with the
 // members' etcd cluster ID, the recorded one, and that of the newest backup.
 func ForeignBackups(v view.Cluster) map[string]i18n.Text {
-	keys := clusterKeysByBackup(v.Facts.Backups.Value)
+	keys := clusterKeysByBackup(v.ListedBackups())
 	ownKey, newest := "", cluster.BackupFacts{}
 	latestPlausible := v.Facts.At.Add(time.Minute) // a later creation time comes from a wrong clock
-	for _, b := range v.Facts.Backups.Value {
+	for _, b := range v.ListedBackups() {
 		if b.Foreign {
 			continue
 		}
-		if v.Lineage.OK && b.ClusterID == v.Lineage.Value.String() {
+		if v.IsLineage(b.ClusterID) {
 			ownKey, newest = keys[b.ID], b
 			break
 		}
@@ -72,7 +72,7 @@ func ForeignBackups(v view.Cluster) map[string]i18n.Text {
 		ownKey, newest.ID = "kube-system "+id.KubeSystemUID, cmp.Or(id.Backup, "-")
 	}
 	out := map[string]i18n.Text{}
-	for _, b := range v.Facts.Backups.Value {
+	for _, b := range v.ListedBackups() {
 		switch {
 		case b.Foreign:
 			out[b.ID] = i18n.New("candidate.vault-foreign",
@@ -100,7 +100,7 @@ func onlyExpectedClusterCounts(v view.Cluster, id cluster.Identity) bool {
 		return true // the etcd cluster ID proves nothing: an empty replacement has the same
 	}
 	// salvor.yaml may have been written after the disaster, and record a cluster without backups.
-	backedUp := slices.ContainsFunc(v.Facts.Backups.Value, func(b cluster.BackupFacts) bool { return b.KubeSystemUID == id.KubeSystemUID })
+	backedUp := slices.ContainsFunc(v.ListedBackups(), func(b cluster.BackupFacts) bool { return b.KubeSystemUID == id.KubeSystemUID })
 	membersMatchNoBackup := !v.Lineage.OK || clusterIDNotBackedUp(v)
 	return backedUp && membersMatchNoBackup
 }
@@ -129,13 +129,14 @@ func clusterKeysByBackup(all []cluster.BackupFacts) map[string]string {
 // clusterIDNotBackedUp reports whether no backup has the members' etcd cluster ID. The members were
 // then restored after the last backup, or belong to another cluster.
 func clusterIDNotBackedUp(v view.Cluster) bool {
-	return v.Lineage.OK && !slices.ContainsFunc(v.Facts.Backups.Value, func(o cluster.BackupFacts) bool { return o.ClusterID == v.Lineage.Value.String() })
+	return v.Lineage.OK && !slices.ContainsFunc(v.ListedBackups(), func(o cluster.BackupFacts) bool { return v.IsLineage(o.ClusterID) })
 }
 
 // shippedLogEnd returns the vault entry for the end of the shipped log, or nil.
 func shippedLogEnd(v view.Cluster) *cluster.BackupFacts {
-	if i := slices.IndexFunc(v.Facts.Backups.Value, cluster.BackupFacts.IsLogEnd); i >= 0 {
-		return &v.Facts.Backups.Value[i]
+	backups := v.ListedBackups()
+	if i := slices.IndexFunc(backups, cluster.BackupFacts.IsLogEnd); i >= 0 {
+		return &backups[i]
 	}
 	return nil
 }
@@ -149,8 +150,9 @@ func hasReliableTime(v view.Cluster, b cluster.BackupFacts) bool {
 // end of the shipped log if it was replayed from that log.
 func backupsBySource(v view.Cluster) map[string][]*cluster.BackupFacts {
 	out, byDigest := map[string][]*cluster.BackupFacts{}, map[string][]*cluster.BackupFacts{}
-	for i := range v.Facts.Backups.Value {
-		b := &v.Facts.Backups.Value[i]
+	backups := v.ListedBackups()
+	for i := range backups {
+		b := &backups[i]
 		out[view.VaultID(*b)] = []*cluster.BackupFacts{b}
 		if b.SHA256 != "" && !b.IsLogEnd() {
 			byDigest[b.SHA256] = append(byDigest[b.SHA256], b)
@@ -162,7 +164,7 @@ func backupsBySource(v view.Cluster) map[string][]*cluster.BackupFacts {
 		wasLeftBehind := IsLeftBehind(v.Facts, Candidate{Origin: s.Origin.Source})
 		if wasLeftBehind {
 			out[id] = out[s.Origin.Source]
-		} else if s.Origin.Replayed && end != nil && s.DB.Value.Revision >= end.Revision {
+		} else if db, read := s.DB.Get(); read && s.Origin.Replayed && end != nil && db.Revision >= end.Revision {
 			out[id] = append(out[id], end)
 		}
 	}
@@ -211,7 +213,7 @@ func VaultMayHideBackups(v view.Cluster) bool {
 		return true
 	}
 	otherClusters := ForeignBackups(v)
-	for _, b := range v.Facts.Backups.Value {
+	for _, b := range v.ListedBackups() {
 		if _, foreign := otherClusters[b.ID]; !foreign && len(b.OnlineTargets) == 0 {
 			return true
 		}

@@ -23,17 +23,25 @@ type DirCopy struct {
 func DirCopies(v view.Cluster) (out []DirCopy) {
 	for _, h := range v.Facts.Hosts {
 		for _, f := range h.Copies {
-			db, log := f.Disk.Value.DB.Value, f.Disk.Value.Log.Value
-			c := DirCopy{CopyFacts: f, ID: cluster.Source{Kind: cluster.SourceCopy, Host: h.Name, Name: f.Path}.String(), Host: h.Name,
-				Refusal: whyUnusable(v, f), Revision: db.Revision, End: view.Position{Term: db.Term, Index: db.ConsistentIndex}}
-			if f.WAL() != "" {
-				c.Revision += min(log.RevisionsBeyondDB, int64(log.ReachIndex-db.ConsistentIndex))
-				c.End = view.Position{Term: log.ReachTerm, Index: log.ReachIndex}
-			}
+			c := DirCopy{CopyFacts: f, ID: cluster.Source{Kind: cluster.SourceCopy, Host: h.Name, Name: f.Path}.String(), Host: h.Name, Refusal: whyUnusable(v, f)}
+			c.Revision, c.End = reachOf(f)
 			out = append(out, c)
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(out), func(c DirCopy) bool { return isOutlived(v, c, out) })
+}
+
+// reachOf returns what a copy reaches when its WAL is replayed. Without a db, it reaches nothing.
+func reachOf(f cluster.CopyFacts) (revision int64, end view.Position) {
+	db, hasDB := view.DBOf(f.Disk)
+	log, hasLog := view.LogOf(f.Disk)
+	switch {
+	case !hasDB:
+		return 0, view.Position{}
+	case !hasLog || f.WAL() == "":
+		return db.Revision, view.Position{Term: db.Term, Index: db.ConsistentIndex}
+	}
+	return db.Revision + min(log.RevisionsBeyondDB, int64(log.ReachIndex-db.ConsistentIndex)), view.Position{Term: log.ReachTerm, Index: log.ReachIndex}
 }
 
 // isOutlived reports whether a case has left a copy behind, and data of the cluster that this case built
@@ -47,17 +55,18 @@ func isOutlived(v view.Cluster, c DirCopy, all []DirCopy) bool {
 	}
 	var revisions []int64
 	for _, m := range v.Members {
-		if disk := m.Facts.Disk.Value; !slices.ContainsFunc(disk.Damage, view.AffectsDB) {
-			revisions = append(revisions, disk.DB.Value.Revision+disk.Log.Value.RevisionsBeyondDB)
+		if r, known := m.Revision().Get(); known && m.UsableDB() {
+			revisions = append(revisions, r)
+		} else if live, responds := m.Facts.Live.Get(); responds {
+			revisions = append(revisions, live.Revision)
 		}
-		revisions = append(revisions, m.Facts.Live.Value.Revision)
 	}
 	for _, s := range v.SnapshotFiles {
-		if len(s.Damage) == 0 && s.Trailer != cluster.TrailerWrong && v.OfThisCluster(s.DB.Value.Members) {
-			revisions = append(revisions, s.DB.Value.Revision)
+		if r, isOwn := v.OwnRevisionIn(s); isOwn && len(s.Damage) == 0 && s.Trailer != cluster.TrailerWrong {
+			revisions = append(revisions, r)
 		}
 	}
-	for _, b := range v.Facts.Backups.Value {
+	for _, b := range v.ListedBackups() {
 		if !b.Foreign && !b.Failed {
 			revisions = append(revisions, b.Revision)
 		}
@@ -73,16 +82,17 @@ func isOutlived(v view.Cluster, c DirCopy, all []DirCopy) bool {
 // whyUnusable explains why a copy cannot be restored, or returns the zero Text. A damaged WAL is no
 // obstacle, because it is replayed up to the damage.
 func whyUnusable(v view.Cluster, f cluster.CopyFacts) i18n.Text {
-	d := f.Disk.Value
-	dbDamage := slices.IndexFunc(d.Damage, view.AffectsDB)
-	switch {
-	case !f.Disk.OK:
+	d, read := f.Disk.Get()
+	if !read {
 		return UnreadText(f.Disk.Explain())
+	}
+	db, hasDB := d.DB.Get()
+	switch dbDamage := slices.IndexFunc(d.Damage, view.AffectsDB); {
 	case dbDamage >= 0:
 		return brokenCopyText(d.Damage[dbDamage].Explain())
-	case !d.DB.OK:
+	case !hasDB:
 		return brokenCopyText(d.DB.Explain())
-	case !v.OfThisCluster(d.DB.Value.Members) && !isDefaultMemberList(d.DB.Value.Members):
+	case !v.OfThisCluster(db.Members) && !isDefaultMemberList(db.Members):
 		return OtherClusterText()
 	}
 	return i18n.Text{}
@@ -110,19 +120,23 @@ func NewerDataThan(v view.Cluster, revision int64, index uint64) (newerData, boo
 	best, copies := newerData{Revision: revision}, DirCopies(v)
 	for _, h := range v.Facts.Hosts {
 		for _, c := range copies {
-			d := c.Disk.Value
+			db, hasDB := view.DBOf(c.Disk)
+			log, hasLog := view.LogOf(c.Disk)
+			if c.Host != h.Name || !hasDB || !c.Refusal.IsZero() {
+				continue
+			}
 			// Uncommitted entries at the end of the copy's WAL may never have been acknowledged.
-			committedMore := d.DB.Value.Revision > revision || d.Log.Value.Commit > index
-			if c.Host == h.Name && c.Refusal.IsZero() && c.Revision > best.Revision && committedMore {
+			committedMore := db.Revision > revision || hasLog && log.Commit > index
+			if c.Revision > best.Revision && committedMore {
 				best = newerData{ID: c.ID, Revision: c.Revision}
-				if !d.Log.Value.Exact {
-					best.Uncertain = c.Revision - d.DB.Value.Revision
+				if !hasLog || !log.Exact {
+					best.Uncertain = c.Revision - db.Revision
 				}
 			}
 		}
 		for _, s := range h.Snapshots {
-			if s.Stray && s.DB.OK && s.DB.Value.Revision > best.Revision && v.OfThisCluster(s.DB.Value.Members) {
-				best = newerData{ID: view.SnapshotID(h.Name, s.Path), Revision: s.DB.Value.Revision}
+			if r, isOwn := v.OwnRevisionIn(s); isOwn && s.Stray && r > best.Revision {
+				best = newerData{ID: view.SnapshotID(h.Name, s.Path), Revision: r}
 			}
 		}
 	}
@@ -136,13 +150,16 @@ func NewerDataThan(v view.Cluster, revision int64, index uint64) (newerData, boo
 // reason to move a data dir aside.
 func newerDamagedCopy(v view.Cluster, revision int64, index uint64) (best newerData) {
 	for _, c := range DirCopies(v) {
-		d := c.Disk.Value
-		higherRevision := d.DB.OK && d.DB.Value.Revision > revision
-		// A restore restarts the raft index, so indexes are comparable only with a bootstrap WAL.
-		higherCommit := HasBootstrapWAL(v) && d.Log.Value.Commit > index
-		further := higherRevision || higherCommit
-		lastCommitted := max(d.Log.Value.Commit, d.DB.Value.ConsistentIndex)
-		if !c.Refusal.IsZero() && further && lastCommitted > best.DamagedCopyIndex && v.OfThisCluster(d.DB.Value.Members) {
+		further, mayBeOurs, lastCommitted := false, true, uint64(0)
+		if db, read := view.DBOf(c.Disk); read {
+			further, mayBeOurs, lastCommitted = db.Revision > revision, v.OfThisCluster(db.Members), db.ConsistentIndex
+		}
+		if log, read := view.LogOf(c.Disk); read {
+			// A restore restarts the raft index, so indexes are comparable only with a bootstrap WAL.
+			higherCommit := HasBootstrapWAL(v) && log.Commit > index
+			further, lastCommitted = further || higherCommit, max(lastCommitted, log.Commit)
+		}
+		if !c.Refusal.IsZero() && further && mayBeOurs && lastCommitted > best.DamagedCopyIndex {
 			best = newerData{ID: c.ID, DamagedCopyIndex: lastCommitted}
 		}
 	}
@@ -151,10 +168,7 @@ func newerDamagedCopy(v view.Cluster, revision int64, index uint64) (best newerD
 
 // HasBootstrapWAL reports whether a member's WAL goes back to the bootstrap of an empty cluster.
 func HasBootstrapWAL(v view.Cluster) bool {
-	return slices.ContainsFunc(v.Members, func(m view.Member) bool {
-		log := m.Facts.Disk.Value.Log
-		return v.SameLineage(m) && log.OK && log.Value.FromBootstrap
-	})
+	return slices.ContainsFunc(v.Members, func(m view.Member) bool { return v.SameLineage(m) && m.WALShowsBootstrap() })
 }
 
 // JustBootstrapped reports whether the cluster has just started empty. The kubelet causes this as
@@ -167,11 +181,20 @@ func JustBootstrapped(v view.Cluster) bool {
 // cluster has just started empty.
 func HostsWithUnreadCopies(v view.Cluster) (hosts []string) {
 	for _, h := range v.Facts.Hosts {
-		if slices.ContainsFunc(h.Copies, func(c cluster.CopyFacts) bool { return !c.Disk.OK }) && JustBootstrapped(v) {
+		if slices.ContainsFunc(h.Copies, isUnread) && JustBootstrapped(v) {
 			hosts = append(hosts, h.Name)
 		}
 	}
 	return hosts
+}
+
+// isUnread reports whether nothing shows how far a copy reaches, although its db may be intact.
+func isUnread(c cluster.CopyFacts) bool {
+	d, read := c.Disk.Get()
+	if !read {
+		return true
+	}
+	return d.State == cluster.DirData && !d.DB.OK && !d.Log.OK && !slices.ContainsFunc(d.Damage, view.AffectsDB)
 }
 
 // WasRecreated reports whether the cluster has just started empty, or was restored by hand.
@@ -186,8 +209,11 @@ func DataBeforeRecreation(v view.Cluster, own int64) (newerData, bool) {
 	}
 	lastIndex := uint64(0)
 	for _, m := range v.Members {
-		if log := m.Facts.Disk.Value.Log; v.SameLineage(m) && log.OK {
-			lastIndex = max(lastIndex, log.Value.LastIndex, m.Facts.Live.Value.Index)
+		if log, read := m.Log(); read && v.SameLineage(m) {
+			lastIndex = max(lastIndex, log.LastIndex)
+			if live, responds := m.Facts.Live.Get(); responds {
+				lastIndex = max(lastIndex, live.Index)
+			}
 		}
 	}
 	return NewerDataThan(v, own, lastIndex)

@@ -47,7 +47,9 @@ func TwoHistories(v view.Cluster) (fork, bool) {
 // The former was not reverted if it was restored with the original cluster token and has continued since.
 func findRestoredFork(v view.Cluster, lacking []view.Member) (fork, bool) {
 	for _, m := range lacking {
-		restoredAt, lastCommitted := m.Facts.Disk.Value.Log.Value.Restored, m.CommittedUpTo()
+		log, read := m.Log()
+		lastCommitted := m.CommittedUpTo()
+		continuedAfterRestore := read && log.Restored > 0 && lastCommitted > log.Restored
 		for _, o := range v.Members {
 			if !v.SameLineage(o) || slices.ContainsFunc(lacking, func(l view.Member) bool { return l.Config.Name == o.Config.Name }) {
 				continue
@@ -55,7 +57,7 @@ func findRestoredFork(v view.Cluster, lacking []view.Member) (fork, bool) {
 			if why := view.FirstText(impossibleRevision(m, o), impossibleRevision(o, m)); !why.IsZero() {
 				return fork{m, o, why}, true
 			}
-			if restoredAt > 0 && lastCommitted > restoredAt && o.WALIntact() && !ShareRequest(m, o) {
+			if continuedAfterRestore && o.WALIntact() && !ShareRequest(m, o) {
 				return fork{m, o, i18n.Textf("the WAL of %s starts with a restore and continues to entry %d; nothing in the WAL of %s shows the same history", m.Config.Name, lastCommitted, o.Config.Name)}, true
 			}
 		}
@@ -68,7 +70,7 @@ func findRestoredFork(v view.Cluster, lacking []view.Member) (fork, bool) {
 func DbsDisagree(v view.Cluster) bool {
 	var dbs []choice.Copy
 	for _, m := range v.Members {
-		if db := m.Facts.Disk.Value.DB.Value; m.WALBehindDB() {
+		if db, read := m.DB(); read && m.WALBehindDB() {
 			dbs = append(dbs, choice.Copy{Index: db.ConsistentIndex, Revision: db.Revision, Exact: true})
 		}
 	}
@@ -79,14 +81,10 @@ func DbsDisagree(v view.Cluster) bool {
 
 // ShareRequest reports whether the WALs of two members have a request in common.
 func ShareRequest(a, b view.Member) bool {
-	for _, s := range a.Facts.Disk.Value.Log.Value.Terms {
-		for _, t := range b.Facts.Disk.Value.Log.Value.Terms {
-			if s.Sum > 0 && s.Sum == t.Sum && s.Term == t.Term {
-				return true
-			}
-		}
-	}
-	return false
+	logA, logB, read := view.Logs(a, b)
+	return read && slices.ContainsFunc(logA.Terms, func(s cluster.TermStart) bool {
+		return s.Sum > 0 && slices.ContainsFunc(logB.Terms, func(t cluster.TermStart) bool { return s.Sum == t.Sum && s.Term == t.Term })
+	})
 }
 
 // Contradicts reports whether the committed entries of two members cannot be from one history.
@@ -107,8 +105,16 @@ func Contradiction(a, b view.Member) i18n.Text {
 	if why := view.FirstText(neverMember(a, b), neverMember(b, a)); !why.IsZero() {
 		return why
 	}
+	return view.FirstText(differentTerms(a, b), differentRequest(a, b))
+}
+
+// differentTerms describes a restore or a term that two WALs do not share, although both have committed it.
+func differentTerms(a, b view.Member) i18n.Text {
+	logA, logB, read := view.Logs(a, b)
+	if !read {
+		return i18n.Text{}
+	}
 	commonIndex := min(a.CommittedUpTo(), b.CommittedUpTo())
-	logA, logB := a.Facts.Disk.Value.Log.Value, b.Facts.Disk.Value.Log.Value
 	if logA.FirstIndex == 1 && logB.FirstIndex == 1 && logA.Restored != logB.Restored && commonIndex > max(logA.Restored, logB.Restored) {
 		return i18n.Textf("the WALs of %s and %s do not start with the same restore", a.Config.Name, b.Config.Name)
 	}
@@ -128,14 +134,18 @@ func Contradiction(a, b view.Member) i18n.Text {
 			}
 		}
 	}
-	return differentRequest(a, b)
+	return i18n.Text{}
 }
 
 // differentRequest describes an index at which two members have committed different requests. That shows
 // a fork whose beginning has been purged, as long as the WALs overlap.
 func differentRequest(a, b view.Member) i18n.Text {
-	others := b.Facts.Disk.Value.Log.Value.Samples
-	for _, s := range a.Facts.Disk.Value.Log.Value.Samples {
+	logA, logB, read := view.Logs(a, b)
+	if !read {
+		return i18n.Text{}
+	}
+	others := logB.Samples
+	for _, s := range logA.Samples {
 		i, found := slices.BinarySearchFunc(others, s, func(x, y cluster.RequestSample) int { return cmp.Compare(x.Index, y.Index) })
 		if found && others[i].Sum != s.Sum {
 			return i18n.Textf("%s and %s committed different requests as entry %d", a.Config.Name, b.Config.Name, s.Index)
@@ -160,12 +170,14 @@ func termsOutOfOrder(a, b view.Member) i18n.Text {
 // forcedRemovalConflict explains the conflict if the member forced, started with --force-new-cluster, removed
 // the others at an index where m has a different entry. It is unknown whether that entry was acknowledged.
 func forcedRemovalConflict(forced, m view.Member) i18n.Text {
-	log := m.Facts.Disk.Value.Log.Value
-	for _, i := range forced.Facts.Disk.Value.Log.Value.Forced {
+	forcedLog, log, read := view.Logs(forced, m)
+	if !read {
+		return i18n.Text{}
+	}
+	for _, i := range forcedLog.Forced {
 		hasOtherEntry := log.FirstIndex > 0 && log.FirstIndex <= i && i <= log.LastIndex && !slices.Contains(log.Forced, i)
 		// m's WAL may no longer reach back that far, but it has continued under the ID that was removed.
-		removed := slices.Contains(forced.Facts.Disk.Value.DB.Value.RemovedMembers, m.ID().Value)
-		continuedAfterRemoval := log.FirstIndex > i && removed && forced.IsAlone()
+		continuedAfterRemoval := log.FirstIndex > i && hasRemoved(forced, m) && forced.IsAlone()
 		// m's own db shows the fork too, unless the forced member's db did not record the removal either.
 		missedRemoval := log.FirstIndex > i && passedWithoutRemoval(m, i) && !passedWithoutRemoval(forced, i)
 		if hasOtherEntry || continuedAfterRemoval || missedRemoval {
@@ -173,6 +185,13 @@ func forcedRemovalConflict(forced, m view.Member) i18n.Text {
 		}
 	}
 	return i18n.Text{}
+}
+
+// hasRemoved reports whether the db of one member is known to list another as removed.
+func hasRemoved(by, m view.Member) bool {
+	db, read := by.DB()
+	id, known := m.ID().Get()
+	return read && known && slices.Contains(db.RemovedMembers, id)
 }
 
 // passedWithoutRemoval reports whether a member's db has applied an index, and lists no removed member.
@@ -185,14 +204,15 @@ func passedWithoutRemoval(m view.Member, index uint64) bool {
 // added nor removed m. It skips a WAL that starts at entry 1: a new member receives those entries before
 // the one that added it.
 func neverMember(m, other view.Member) i18n.Text {
-	id, log := m.ID(), m.Facts.Disk.Value.Log.Value
-	db, known := ownDB(other)
-	coversWAL := known && other.Facts.Disk.Value.Log.Value.FromBootstrap && db.ConsistentIndex >= log.LastIndex
-	if !id.OK || log.FirstIndex <= 1 || !coversWAL {
+	id, hasID := m.ID().Get()
+	log, hasLog := m.Log()
+	db, hasDB := ownDB(other)
+	coversWAL := hasLog && hasDB && other.WALShowsBootstrap() && db.ConsistentIndex >= log.LastIndex
+	if !hasID || !coversWAL || log.FirstIndex <= 1 {
 		return i18n.Text{}
 	}
-	listed := slices.ContainsFunc(slices.Concat(db.Members, other.MemberList()), func(e cluster.MemberEntry) bool { return e.ID == id.Value })
-	if listed || slices.Contains(db.RemovedMembers, id.Value) {
+	listed := slices.ContainsFunc(slices.Concat(db.Members, other.MemberList()), func(e cluster.MemberEntry) bool { return e.ID == id })
+	if listed || slices.Contains(db.RemovedMembers, id) {
 		return i18n.Text{}
 	}
 	return i18n.Textf("%s has entries up to %d, but was never a member in the history of %s", m.Config.Name, log.LastIndex, other.Config.Name)
@@ -200,8 +220,8 @@ func neverMember(m, other view.Member) i18n.Text {
 
 // ownDB returns a member's db, and whether it reliably shows the membership in the history of its WAL.
 func ownDB(m view.Member) (cluster.DB, bool) {
-	db := m.Facts.Disk.Value.DB
-	return db.Value, db.OK && m.UsableDB() && !m.HasMismatchedWAL() && len(db.Value.Members) > 0
+	db, read := m.DB()
+	return db, read && m.UsableDB() && !m.HasMismatchedWAL() && len(db.Members) > 0
 }
 
 // revisionSlack is how many revisions two readings may differ by if they were not simultaneous.
@@ -212,14 +232,14 @@ const revisionSlack = 1000
 func impossibleRevision(early, late view.Member) i18n.Text {
 	earlyIndex, earlyRevision := appliedState(early)
 	lateIndex, lateRevision := appliedState(late)
-	lateBound := late.Revision()
-	if early.JustRestored() && earlyIndex > 0 && lateIndex >= earlyIndex && lateBound.OK && lateBound.Value < earlyRevision {
-		return i18n.Textf("%s was restored at revision %d, but %s has at most revision %d, so their histories differ", early.Config.Name, earlyRevision, late.Config.Name, lateBound.Value)
+	lateBound, isBounded := late.Revision().Get()
+	if early.JustRestored() && earlyIndex > 0 && lateIndex >= earlyIndex && isBounded && lateBound < earlyRevision {
+		return i18n.Textf("%s was restored at revision %d, but %s has at most revision %d, so their histories differ", early.Config.Name, earlyRevision, late.Config.Name, lateBound)
 	}
 	slackBelow, slackAbove := int64(revisionSlack), int64(revisionSlack)
 	// A restore reuses terms and indexes, so the exact revisions may be all that distinguishes its history
 	// from the old one, or from another restore. A db needs no slack: it stores both values in one transaction.
-	anyRestored := early.Facts.Disk.Value.Log.Value.Restored > 0 || late.Facts.Disk.Value.Log.Value.Restored > 0
+	anyRestored := early.WALShowsRestore() || late.WALShowsRestore()
 	if anyRestored && !early.Facts.Live.OK {
 		slackBelow = 0
 		if !late.Facts.Live.OK {
@@ -235,12 +255,11 @@ func impossibleRevision(early, late view.Member) i18n.Text {
 
 // appliedState returns a member's applied index and the revision at that index, or 0 if unknown.
 func appliedState(m view.Member) (index uint64, revision int64) {
-	d := m.Facts.Disk.Value.DB
-	switch {
-	case m.Facts.Live.OK:
-		return m.Facts.Live.Value.AppliedIndex, m.Facts.Live.Value.Revision
-	case m.Facts.Disk.OK && d.OK && !m.Running() && m.UsableDB() && !m.HasMismatchedWAL():
-		return d.Value.ConsistentIndex, d.Value.Revision
+	if live, responds := m.Facts.Live.Get(); responds {
+		return live.AppliedIndex, live.Revision
+	}
+	if db, read := m.DB(); read && !m.Running() && m.UsableDB() && !m.HasMismatchedWAL() {
+		return db.ConsistentIndex, db.Revision
 	}
 	return 0, 0
 }

@@ -14,22 +14,23 @@ func HashGroups(v view.Cluster) (revision int64, byHash map[uint32][]string) {
 	groupsAt := map[hashPoint]map[uint32][]string{}
 	var order []hashPoint
 	addHash := func(name string, k cluster.Known[cluster.HashKV]) {
-		if !k.OK {
+		hash, known := k.Get()
+		if !known {
 			return
 		}
-		p := hashPoint{k.Value.Revision, k.Value.CompactRevision}
+		p := hashPoint{hash.Revision, hash.CompactRevision}
 		if groupsAt[p] == nil {
 			groupsAt[p] = map[uint32][]string{}
 			order = append(order, p)
 		}
-		if names := groupsAt[p][k.Value.Hash]; !slices.Contains(names, name) {
-			groupsAt[p][k.Value.Hash] = append(names, name)
+		if names := groupsAt[p][hash.Hash]; !slices.Contains(names, name) {
+			groupsAt[p][hash.Hash] = append(names, name)
 		}
 	}
 	for _, m := range v.Members {
-		if v.SameLineage(m) && m.Facts.Live.OK {
-			addHash(m.Config.Name, m.Facts.Live.Value.HashKV)
-			addHash(m.Config.Name, m.Facts.Live.Value.CommonHash)
+		if live, responds := m.Facts.Live.Get(); responds && v.SameLineage(m) {
+			addHash(m.Config.Name, live.HashKV)
+			addHash(m.Config.Name, live.CommonHash)
 		}
 	}
 	for _, k := range order {

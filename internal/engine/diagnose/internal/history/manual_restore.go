@@ -9,15 +9,16 @@ import (
 
 // RestoredByHand reports whether the members' WALs begin with a restore that Salvor did not do.
 func RestoredByHand(v view.Cluster) bool {
-	restored := func(m view.Member) bool { return v.SameLineage(m) && m.Facts.Disk.Value.Log.Value.Restored > 0 }
-	return slices.ContainsFunc(v.Members, restored) && !v.BuiltBySalvor(v.Lineage.Value)
+	restored := func(m view.Member) bool { return v.SameLineage(m) && m.WALShowsRestore() }
+	return slices.ContainsFunc(v.Members, restored) && !v.LineageBuiltBySalvor()
 }
 
 // RecentlyRestoredByHand reports whether the cluster is serving, and has had little use since
 // a restore by hand. A restore keeps the revision, but restarts the raft index.
 func RecentlyRestoredByHand(v view.Cluster) bool {
 	inUse := func(m view.Member) bool {
-		return v.SameLineage(m) && m.Facts.Live.Value.Index >= cluster.YoungClusterLimit
+		live, responds := m.Facts.Live.Get()
+		return responds && v.SameLineage(m) && live.Index >= cluster.YoungClusterLimit
 	}
 	return v.QuorumServing && RestoredByHand(v) && !slices.ContainsFunc(v.Members, inUse)
 }
@@ -30,8 +31,8 @@ func LostByBump(v view.Cluster) (newerData, bool) {
 	if RecentlyRestoredByHand(v) {
 		sources = CopyRevisions(v)
 		for _, b := range v.Snapshots() {
-			if v.IsIntactSnapshot(b) {
-				sources = append(sources, newerData{ID: view.SnapshotID(b.Host, b.Path), Revision: b.DB.Value.Revision})
+			if db, read := b.DB.Get(); read && v.IsIntactSnapshot(b) {
+				sources = append(sources, newerData{ID: view.SnapshotID(b.Host, b.Path), Revision: db.Revision})
 			}
 		}
 	}
@@ -40,7 +41,7 @@ func LostByBump(v view.Cluster) (newerData, bool) {
 	if slices.ContainsFunc(sources, func(s newerData) bool { return !cluster.OneBumpBehind(own, s.Revision) }) {
 		sources = nil
 	}
-	if id := v.Facts.Identity.Value; v.QuorumServing && id.RevisionIn != "" {
+	if id, known := v.Facts.Identity.Get(); known && v.QuorumServing && id.RevisionIn != "" {
 		sources = append(sources, newerData{ID: id.RevisionIn, Revision: id.Revision})
 	}
 	return AheadOfBump(v, own, sources)
@@ -49,7 +50,9 @@ func LostByBump(v view.Cluster) (newerData, bool) {
 // CopyRevisions returns the revision of each usable copy of a data dir.
 func CopyRevisions(v view.Cluster) (copies []newerData) {
 	for _, c := range CopiesAsMembers(v) {
-		copies = append(copies, newerData{ID: c.Config.Name, Revision: c.Revision().Value})
+		if r, known := c.Revision().Get(); known {
+			copies = append(copies, newerData{ID: c.Config.Name, Revision: r})
+		}
 	}
 	return copies
 }

@@ -17,8 +17,8 @@ const ObservationLead = 100_000
 func OwnRevision(v view.Cluster) int64 {
 	own := int64(-1)
 	for _, m := range v.Members {
-		if r := m.Revision(); v.SameLineage(m) && !ExcludedByForce(v, m) && !hasDBLeftBehind(v, m) && r.OK {
-			own = max(own, r.Value)
+		if r, known := m.Revision().Get(); known && v.SameLineage(m) && !ExcludedByForce(v, m) && !hasDBLeftBehind(v, m) {
+			own = max(own, r)
 		}
 	}
 	return own
@@ -45,27 +45,28 @@ func toleratedLead(v view.Cluster) int64 {
 func NoteNewerRevisions(v view.Cluster, own int64, note func(int64, string)) {
 	lead := toleratedLead(v)
 	for _, h := range v.Facts.Hosts {
-		for _, w := range h.Witnesses {
-			if w.Revision.OK && w.Revision.Value > own+lead && w.Revision.Value <= own+maxWitnessLead {
-				note(w.Revision.Value, w.Path)
+		for _, w := range view.WitnessesOn(&h) {
+			if w.Revision > own+lead && w.Revision <= own+maxWitnessLead {
+				note(w.Revision, w.Path)
 			}
 		}
 		for _, s := range h.Snapshots {
 			// A serving cluster can be compared only if it was queried after the snapshot was read.
 			// Otherwise the snapshot may simply have been saved in between.
 			canCompare := !v.QuorumServing || v.Facts.AskedLast
-			if canCompare && s.DB.OK && !s.Stray && s.DB.Value.Revision > own && s.Trailer == cluster.TrailerGood && v.OfThisCluster(s.DB.Value.Members) {
-				note(s.DB.Value.Revision, s.Path)
+			if r, isOwn := v.OwnRevisionIn(s); isOwn && canCompare && !s.Stray && r > own && s.Trailer == cluster.TrailerGood {
+				note(r, s.Path)
 			}
 		}
 	}
 	for _, m := range v.Members {
-		r, atRest := m.Revision().Value, !m.Running() || hasDBLeftBehind(v, m)
+		r, known := m.Revision().Get()
+		atRest := !m.Running() || hasDBLeftBehind(v, m)
 		// Any lead counts if the db cannot have changed and the cluster was queried after it was read.
 		isAhead := r > own+lead || r > own && atRest && v.Facts.AskedLast
 		// OwnRevision leaves out only these dbs, so only they can be ahead of it.
 		outsideCluster := v.HasDBWithoutWAL(m) || hasDBLeftBehind(v, m) && v.SameLineage(m)
-		if isAhead && outsideCluster {
+		if known && isAhead && outsideCluster {
 			note(r, m.Config.Name)
 		}
 	}
@@ -85,7 +86,7 @@ func NoteNewerRevisions(v view.Cluster, own int64, note func(int64, string)) {
 // After a restore by Salvor the operator has accepted what was lost, and revisions start higher.
 func recordedRevision(v view.Cluster) (revision int64, where string) {
 	id := v.Facts.ExpectedIdentity()
-	if v.BuiltBySalvor(v.Lineage.Value) && id.RevisionIn == id.Source().String() {
+	if v.LineageBuiltBySalvor() && id.RevisionIn == id.Source().String() {
 		return 0, ""
 	}
 	return id.Revision, id.RevisionIn

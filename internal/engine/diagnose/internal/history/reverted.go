@@ -50,34 +50,38 @@ func LastCommitted(v view.Cluster, against view.Member) committedEntry {
 // from the last hard state in its WAL, and from its db, which applies only committed entries.
 func committedEntries(m view.Member) []view.Position {
 	var out []view.Position
-	if l := m.Facts.Live; l.OK {
-		out = append(out, view.Position{Term: 0, Index: l.Value.Index})
+	if live, responds := m.Facts.Live.Get(); responds {
+		out = append(out, view.Position{Term: 0, Index: live.Index})
 	}
-	d := m.Facts.Disk
-	if !d.OK {
-		return out
-	}
-	log := d.Value.Log.Value
-	if d.Value.Log.OK {
+	log, hasLog := m.Log()
+	if hasLog {
 		index := max(log.Commit, log.SnapshotIndex)
 		out = append(out, view.Position{Term: log.TermAt(index), Index: index})
 	}
-	if db := d.Value.DB; db.OK && m.UsableDB() && !m.HasMismatchedWAL() {
-		out = append(out, view.Position{Term: max(log.TermAt(db.Value.ConsistentIndex), db.Value.Term), Index: db.Value.ConsistentIndex})
+	if db, hasDB := m.DB(); hasDB && m.UsableDB() && !m.HasMismatchedWAL() {
+		applied := view.Position{Term: db.Term, Index: db.ConsistentIndex}
+		if hasLog { // etcd 3.4 stores no term in the db
+			applied.Term = max(applied.Term, log.TermAt(applied.Index))
+		}
+		out = append(out, applied)
 	}
 	return out
 }
 
 // walIsFinal reports whether a member's WAL can be read to its end and no leader is appending to it.
 func walIsFinal(m view.Member) bool {
-	hasLeader := m.Facts.Live.OK && m.Facts.Live.Value.Leader != 0
+	live, responds := m.Facts.Live.Get()
+	hasLeader := responds && live.Leader != 0
 	return m.WALIntact() && !m.HasFatalDamage() && !hasLeader
 }
 
 // WALHasEntry reports whether a member's WAL contains the entry at p. If either term is unknown, it
 // reports whether the WAL reaches that far.
 func WALHasEntry(m view.Member, p view.Position) bool {
-	log := m.Facts.Disk.Value.Log.Value
+	log, read := m.Log()
+	if !read {
+		return false
+	}
 	if term := log.TermAt(p.Index); term > 0 && p.Term > 0 {
 		return term == p.Term
 	}
@@ -88,8 +92,8 @@ func WALHasEntry(m view.Member, p view.Position) bool {
 // and the member that has the entry.
 func highestTerm(v view.Cluster, against view.Member) (term uint64, by string) {
 	for _, m := range v.Members {
-		if canCompare(v, m, against) && m.WALIntact() && m.Facts.Disk.Value.Log.Value.LastTerm > term {
-			term, by = m.Facts.Disk.Value.Log.Value.LastTerm, m.Config.Name
+		if log, read := m.Log(); read && canCompare(v, m, against) && m.WALIntact() && log.LastTerm > term {
+			term, by = log.LastTerm, m.Config.Name
 		}
 	}
 	return term, by
@@ -129,15 +133,19 @@ func findInvalidElection(v view.Cluster) revert {
 		return !v.SameLineage(m) || !v.IsVoter(m) || !m.WALIntact() || isDuplicate(v, m)
 	})
 	for _, committer := range voters {
-		log, index := committer.Facts.Disk.Value.Log.Value, committer.CommittedUpTo()
+		log, read := committer.Log()
+		if !read {
+			continue
+		}
+		index := committer.CommittedUpTo()
 		entry := view.Position{Term: log.TermAt(index), Index: index}
 		lacking := slices.DeleteFunc(slices.Clone(voters), func(m view.Member) bool { return !walIsFinal(m) || WALHasEntry(m, entry) })
 		if v.Voters-len(lacking)-1 >= v.Quorum {
 			continue // the others may have committed the entry after that election (Raft paper, figure 8)
 		}
 		for _, m := range lacking {
-			if term := m.Facts.Disk.Value.Log.Value.LastTerm; term > log.LastTerm {
-				why := i18n.Textf("%s has committed entry %d; the WAL of %s lacks it, but reaches the later term %d", committer.Config.Name, index, m.Config.Name, term)
+			if other, read := m.Log(); read && other.LastTerm > log.LastTerm {
+				why := i18n.Textf("%s has committed entry %d; the WAL of %s lacks it, but reaches the later term %d", committer.Config.Name, index, m.Config.Name, other.LastTerm)
 				return revert{lacking, committedEntry{entry, committer.Config.Name}, []i18n.Text{why}}
 			}
 		}
@@ -150,10 +158,10 @@ func findLacking(v view.Cluster) (members []view.Member, why []i18n.Text) {
 	var lacking, lackingTerm []view.Member
 	var entryEvidence, termEvidence []i18n.Text
 	for _, m := range v.Members {
-		if !v.SameLineage(m) || !v.IsVoter(m) || !walIsFinal(m) || isDuplicate(v, m) {
+		log, read := m.Log()
+		if !read || !v.SameLineage(m) || !v.IsVoter(m) || !walIsFinal(m) || isDuplicate(v, m) {
 			continue
 		}
-		log := m.Facts.Disk.Value.Log.Value
 		if last := LastCommitted(v, m); !WALHasEntry(m, last.Position) {
 			lacking = append(lacking, m)
 			entryEvidence = append(entryEvidence, i18n.Textf("%s has committed entry %d, but the WAL of %s ends at entry %d, term %d", last.KnownBy, last.Index, m.Config.Name, log.LastIndex, log.LastTerm))
@@ -190,9 +198,9 @@ func CompleteWALs(v view.Cluster) (complete []view.Member) {
 		if !v.SameLineage(m) || !v.IsVoter(m) || m.State == cluster.StateReverted {
 			continue
 		}
-		last, id := LastCommitted(v, m), m.ID()
-		if isCopy := id.OK && counted[id.Value]; !isCopy && m.WALIntact() && WALHasEntry(m, last.Position) {
-			complete, counted[id.Value] = append(complete, m), true
+		id, hasID := m.ID().Get()
+		if isCopy := hasID && counted[id]; !isCopy && m.WALIntact() && WALHasEntry(m, LastCommitted(v, m).Position) {
+			complete, counted[id] = append(complete, m), hasID
 		}
 	}
 	return complete

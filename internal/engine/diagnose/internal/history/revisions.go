@@ -15,30 +15,30 @@ func HighestRevision(v view.Cluster) cluster.Known[int64] {
 	if slices.ContainsFunc(v.Members, func(m view.Member) bool { return v.SameLineage(m) && m.WALIntact() }) {
 		out = cluster.Unknown[int64]("the WALs are intact, but there is no db to replay them on")
 	}
-	note := func(r int64) {
-		if !out.OK || r > out.Value {
-			out = cluster.Is(r)
-		}
-	}
+	note := func(r int64) { out = atLeast(out, r) }
 	// The revision of a WAL is an upper bound, because not every entry creates a revision. Only the
 	// most advanced WAL's bound counts: a shorter WAL cannot really lead to a higher revision.
 	var furthest view.Member
+	var furthestBound int64
 	for _, m := range v.Members {
-		if !v.SameLineage(m) || !m.Revision().OK || m.JoinedWithoutData() {
+		bound, known := m.Revision().Get()
+		if !known || !v.SameLineage(m) || m.JoinedWithoutData() {
 			continue
 		}
 		note(m.AppliedRevision())
-		sameEndLowerBound := furthest.Position() == m.Position() && m.Revision().Value < furthest.Revision().Value
+		sameEndLowerBound := furthest.Position() == m.Position() && bound < furthestBound
 		if furthest.Position().Less(m.Position()) || sameEndLowerBound || furthest.Config.Name == "" {
-			furthest = m
+			furthest, furthestBound = m, bound
 		}
 	}
-	if r := furthest.Revision(); r.OK {
-		note(r.Value)
+	if furthest.Config.Name != "" {
+		note(furthestBound)
 	}
 	if furthest.State == cluster.StateReverted { // a reverted WAL lacks the writes of the intact members
 		for _, m := range v.IntactVoters() {
-			note(m.Revision().Value)
+			if r, known := m.Revision().Get(); known {
+				note(r)
+			}
 		}
 	}
 	witnesses, snapshots := externalRevisions(v)
@@ -53,6 +53,14 @@ func HighestRevision(v view.Cluster) cluster.Known[int64] {
 	return out
 }
 
+// atLeast returns the highest revision so far, once r is known to exist.
+func atLeast(highest cluster.Known[int64], r int64) cluster.Known[int64] {
+	if before, known := highest.Get(); known {
+		r = max(r, before)
+	}
+	return cluster.Is(r)
+}
+
 // maxWitnessLead is how far a witness may be ahead of all other sources before it is ignored. It
 // allows for several rebuilds, each of which adds one billion to the revision.
 const maxWitnessLead = 10_000_000_000
@@ -63,9 +71,8 @@ func externalRevisions(v view.Cluster) (witnesses, snapshots []int64) {
 	highestOther := int64(0)
 	for _, h := range v.Facts.Hosts {
 		for _, s := range h.Snapshots {
-			if s.DB.OK && !s.Stray && len(s.Damage) == 0 && s.Trailer == cluster.TrailerGood && v.OfThisCluster(s.DB.Value.Members) {
-				snapshots = append(snapshots, s.DB.Value.Revision)
-				highestOther = max(highestOther, s.DB.Value.Revision)
+			if r, isOwn := v.OwnRevisionIn(s); isOwn && !s.Stray && len(s.Damage) == 0 && s.Trailer == cluster.TrailerGood {
+				snapshots, highestOther = append(snapshots, r), max(highestOther, r)
 			}
 		}
 	}
@@ -77,16 +84,17 @@ func externalRevisions(v view.Cluster) (witnesses, snapshots []int64) {
 		highestOther = max(highestOther, b.Revision)
 	}
 	for _, m := range v.Members {
-		highestOther = max(highestOther, m.Revision().Value)
-		if v.HasDBWithoutWAL(m) {
-			snapshots = append(snapshots, m.Revision().Value)
+		r, known := m.Revision().Get()
+		if !known {
+			continue
+		}
+		if highestOther = max(highestOther, r); v.HasDBWithoutWAL(m) {
+			snapshots = append(snapshots, r)
 		}
 	}
-	for _, h := range v.Facts.Hosts {
-		for _, w := range h.Witnesses {
-			if w.Revision.OK && w.Revision.Value <= highestOther+maxWitnessLead {
-				witnesses = append(witnesses, w.Revision.Value)
-			}
+	for _, w := range v.Witnesses() {
+		if w.Revision <= highestOther+maxWitnessLead {
+			witnesses = append(witnesses, w.Revision)
 		}
 	}
 	return witnesses, snapshots
@@ -94,13 +102,13 @@ func externalRevisions(v view.Cluster) (witnesses, snapshots []int64) {
 
 // OwnBackups returns the vault backups for which IsOwnBackup is true.
 func OwnBackups(v view.Cluster) []cluster.BackupFacts {
-	return slices.DeleteFunc(slices.Clone(v.Facts.Backups.Value), func(b cluster.BackupFacts) bool { return !IsOwnBackup(v, b) })
+	return slices.DeleteFunc(slices.Clone(v.ListedBackups()), func(b cluster.BackupFacts) bool { return !IsOwnBackup(v, b) })
 }
 
 // IsOwnBackup reports whether a backup is trusted and has the lineage's cluster ID. It returns false while
 // a quorum serves, because the cluster may have been restored from an older backup since.
 func IsOwnBackup(v view.Cluster, b cluster.BackupFacts) bool {
-	return !v.QuorumServing && v.Lineage.OK && !b.Untrusted && !b.Superseded && b.ClusterID == v.Lineage.Value.String()
+	return !v.QuorumServing && !b.Untrusted && !b.Superseded && v.IsLineage(b.ClusterID)
 }
 
 // quorumRevision returns the revision that the WALs of a quorum are known to reach, or 0. Any leader
@@ -109,16 +117,16 @@ func quorumRevision(v view.Cluster) int64 {
 	var revisions []int64
 	latestTerm := uint64(0)
 	for _, m := range v.IntactVoters() {
-		log := m.Facts.Disk.Value.Log.Value
-		if !m.WALIntact() || log.LastTerm < latestTerm {
+		log, read := m.Log()
+		if !read || !m.WALIntact() || log.LastTerm < latestTerm {
 			continue // a leader of a later term may discard this WAL's extra entries
 		}
 		if log.LastTerm > latestTerm {
 			latestTerm, revisions = log.LastTerm, nil
 		}
 		r := m.AppliedRevision()
-		if log.Exact {
-			r = m.Revision().Value
+		if replayed, known := m.Revision().Get(); known && log.Exact {
+			r = replayed
 		}
 		revisions = append(revisions, r)
 	}
@@ -133,18 +141,15 @@ func quorumRevision(v view.Cluster) int64 {
 // does not count revisions that a WAL only may contain.
 func ConfirmedRevision(v view.Cluster) cluster.Known[int64] {
 	out := cluster.Unknown[int64]("no member, db or witness shows the latest revision")
-	note := func(r int64) {
-		if !out.OK || r > out.Value {
-			out = cluster.Is(r)
-		}
-	}
+	note := func(r int64) { out = atLeast(out, r) }
 	for _, m := range v.Members {
-		switch {
+		live, responds := m.Facts.Live.Get()
+		switch db, hasDB := m.DB(); {
 		case !v.SameLineage(m):
-		case m.Facts.Live.OK:
-			note(m.Facts.Live.Value.Revision)
-		case m.Facts.Disk.OK && m.Facts.Disk.Value.DB.OK:
-			note(m.Facts.Disk.Value.DB.Value.Revision)
+		case responds:
+			note(live.Revision)
+		case hasDB:
+			note(db.Revision)
 		}
 	}
 	witnesses, snapshots := externalRevisions(v)

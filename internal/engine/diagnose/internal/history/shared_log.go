@@ -33,30 +33,33 @@ func LeftOutOfRestore(v view.Cluster, m view.Member) bool {
 // wasRestoredWithout reports whether m's log began with a restore that did not include other.
 // Both members must be running.
 func wasRestoredWithout(m, other view.Member) bool {
-	restoredAt, otherLog := m.Facts.Disk.Value.Log.Value.Restored, other.Facts.Disk.Value.Log.Value
-	restoredTogether := restoredAt == otherLog.Restored && ShareRequest(m, other)
-	if restoredAt == 0 || restoredTogether {
+	log, otherLog, read := view.Logs(m, other)
+	restoredTogether := read && log.Restored == otherLog.Restored && ShareRequest(m, other)
+	if !m.WALShowsRestore() || restoredTogether {
 		return false
 	}
-	return isFarBelowIndex(m, other.Facts.Live.Value.Index) || Contradicts(other, m)
+	live, responds := other.Facts.Live.Get()
+	isFarBehind := responds && isFarBelowIndex(m, live.Index)
+	return isFarBehind || Contradicts(other, m)
 }
 
 // isFarBelowIndex reports whether a member is current and yet far below a raft index, as it is after a
 // restore, which counts entries from the start. A lagging member fails the linearizable read.
 func isFarBelowIndex(m view.Member, index uint64) bool {
-	return m.Linearizable() && index > 2*m.Facts.Live.Value.Index+revisionSlack
+	live, responds := m.Facts.Live.Get()
+	return responds && m.Linearizable() && index > 2*live.Index+revisionSlack
 }
 
 // PartlyRestored reports whether one running member was restored while another kept its old log.
 // It uses only evidence that writes during the observation cannot produce.
 func PartlyRestored(v view.Cluster, members []view.Member) bool {
 	for _, m := range members {
-		if m.Facts.Disk.Value.Log.Value.Restored == 0 {
+		if !m.WALShowsRestore() {
 			continue
 		}
 		for _, other := range members {
 			aheadEarlier := v.Facts.AskedLast && !ShareRequest(m, other) && isFarBelowIndex(m, other.CommittedUpTo())
-			if other.Facts.Disk.Value.Log.Value.FromBootstrap || aheadEarlier {
+			if other.WALShowsBootstrap() || aheadEarlier {
 				return true
 			}
 		}
@@ -68,7 +71,7 @@ func PartlyRestored(v view.Cluster, members []view.Member) bool {
 func AnyOutOfStep(members []view.Member) bool {
 	for _, a := range members {
 		for _, b := range members {
-			if revisionsConflict(a.Facts.Live.Value, b.Facts.Live.Value) || termsConflict(a, b) {
+			if revisionsConflict(a, b) || termsConflict(a, b) {
 				return true
 			}
 		}
@@ -78,10 +81,15 @@ func AnyOutOfStep(members []view.Member) bool {
 
 // revisionsConflict reports whether b's revision exceeds a's by more than the raft entries between
 // them can explain. An entry adds one revision at most, and never takes one back.
-func revisionsConflict(a, b cluster.LiveMember) bool {
-	earliest, _, aKnown := revisionIndex(a)
-	_, latest, bKnown := revisionIndex(b)
-	gain := b.Revision - a.Revision
+func revisionsConflict(a, b view.Member) bool {
+	liveA, aResponds := a.Facts.Live.Get()
+	liveB, bResponds := b.Facts.Live.Get()
+	if !aResponds || !bResponds {
+		return false
+	}
+	earliest, _, aKnown := revisionIndex(liveA)
+	_, latest, bKnown := revisionIndex(liveB)
+	gain := liveB.Revision - liveA.Revision
 	return aKnown && bKnown && gain > 0 && earliest+uint64(gain) > latest
 }
 
@@ -97,17 +105,20 @@ func revisionIndex(m cluster.LiveMember) (earliest, latest uint64, known bool) {
 // termsConflict reports whether two members have committed one entry in different terms. That
 // happens when a majority of disks is reverted and elects a leader of its own.
 func termsConflict(a, b view.Member) bool {
-	commonIndex := min(committedInLog(a), committedInLog(b))
-	s, t := a.Facts.Disk.Value.Log.Value.TermAt(commonIndex), b.Facts.Disk.Value.Log.Value.TermAt(commonIndex)
+	logA, logB, read := view.Logs(a, b)
+	if !read {
+		return false
+	}
+	commonIndex := min(committedInLog(a, logA), committedInLog(b, logB))
+	s, t := logA.TermAt(commonIndex), logB.TermAt(commonIndex)
 	return s > 0 && t > 0 && s != t
 }
 
 // committedInLog returns the last entry in a running member's log that is committed. The commit
 // index on disk lags. The live one applies only to a log that ends in the current term, because
 // the leader may have replaced older entries since the log was read.
-func committedInLog(m view.Member) uint64 {
-	live, log := m.Facts.Live.Value, m.Facts.Disk.Value.Log.Value
-	if log.LastTerm == live.Term {
+func committedInLog(m view.Member, log cluster.Log) uint64 {
+	if live, responds := m.Facts.Live.Get(); responds && log.LastTerm == live.Term {
 		return max(m.CommittedUpTo(), min(live.Index, log.LastIndex))
 	}
 	return m.CommittedUpTo()

@@ -28,31 +28,40 @@ func MarkStartBlockers(v *view.Cluster) {
 func checkDataDirOwner(v view.Cluster, m view.Member) view.StartBlocker {
 	id, configured := m.ID(), v.Facts.Config.Members
 	entry, listed := cluster.FindEntry(v.MemberList, m.Config, id, configured)
-	if listed && slices.ContainsFunc(v.InState(cluster.StateServing), func(o view.Member) bool { return o.ID().Value == entry.ID }) {
+	if listed && slices.ContainsFunc(v.InState(cluster.StateServing), func(o view.Member) bool { return hasID(o, entry.ID) }) {
 		return view.StartBlocker{}
 	}
 	for _, e := range v.MemberList {
-		if owner := cluster.OtherOwner(e, m.Config, configured); id.OK && e.ID == id.Value && owner != "" {
+		if owner := cluster.OtherOwner(e, m.Config, configured); hasID(m, e.ID) && owner != "" {
 			return view.StartBlocker{Reason: view.OwnedByOther, Detail: owner, Evidence: i18n.Textf("%s has the member ID %s, which the member list assigns to %s", m.Config.DataDir, e.ID, owner)}
 		}
 	}
 	return view.StartBlocker{}
 }
 
+// hasID reports whether a member is known to have a member ID.
+func hasID(m view.Member, id cluster.ID) bool {
+	own, known := m.ID().Get()
+	return known && own == id
+}
+
 // checkRestoredBeside checks whether m was restored while another member's WAL starts at the first entry.
 // Raft treats their initial membership entries as identical, and sends m the rest. That is correct only
 // if both started from the same snapshot, which a manual restore does not record.
 func checkRestoredBeside(v view.Cluster, m view.Member) view.StartBlocker {
-	if !m.JustRestored() {
+	db, hasDB := m.DB()
+	if !hasDB || !m.JustRestored() {
 		return view.StartBlocker{}
 	}
-	d := m.Facts.Disk.Value
 	for _, o := range v.Members {
-		log := o.Facts.Disk.Value.Log.Value
-		restoredInOneRebuild := log.Restored > 0 && d.DB.Value.CompactRevision >= cluster.RevisionBump
-		if v.SameLineage(o) && log.FirstIndex == 1 && o.CommittedUpTo() > d.Log.Value.Restored && !restoredInOneRebuild && !Contradicts(m, o) {
+		own, log, read := view.Logs(m, o)
+		if !read {
+			continue
+		}
+		restoredInOneRebuild := log.Restored > 0 && db.CompactRevision >= cluster.RevisionBump
+		if v.SameLineage(o) && log.FirstIndex == 1 && o.CommittedUpTo() > own.Restored && !restoredInOneRebuild && !Contradicts(m, o) {
 			return view.StartBlocker{Reason: view.RestoredBesideOthers, Detail: o.Config.Name, Evidence: i18n.Textf("the WAL of %s ends with a restore at revision %d; the WAL of %s has entries 1 to %d",
-				m.Config.Name, d.DB.Value.Revision, o.Config.Name, log.LastIndex)}
+				m.Config.Name, db.Revision, o.Config.Name, log.LastIndex)}
 		}
 	}
 	return view.StartBlocker{}
@@ -62,7 +71,12 @@ func checkRestoredBeside(v view.Cluster, m view.Member) view.StartBlocker {
 // version and has crashed, or if it is 3.7 with the WAL of 3.4. Early releases exit on its v2 requests, and later ones drop them.
 // While a quorum serves, nothing is reported, because the binary must be changed instead.
 func checkBinaryTooNew(v view.Cluster, m view.Member) view.StartBlocker {
-	dataVersion, binaryVersion := m.Facts.Disk.Value.DB.Value.ClusterVersion, m.Facts.Process.Value.Version
+	db, hasDB := m.DB()
+	process, hasProcess := m.Facts.Process.Get()
+	if !hasDB || !hasProcess {
+		return view.StartBlocker{}
+	}
+	dataVersion, binaryVersion := db.ClusterVersion, process.Version
 	data, known := view.ParseVersion(dataVersion)
 	binary, binaryKnown := view.ParseVersion(binaryVersion)
 	if v.QuorumServing || m.State != cluster.StateStopped || !known || !binaryKnown || data.Minor < 4 || binary.Minor < data.Minor+2 {
@@ -70,7 +84,9 @@ func checkBinaryTooNew(v view.Cluster, m view.Member) view.StartBlocker {
 	}
 	h, _ := v.Facts.Host(m.Config.Host)
 	crashed := slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool {
-		return l.Member == m.Config.Name && l.Fatal != "" && len(l.Signs.Value) == 0
+		signs, read := l.Signs.Get()
+		hasOtherCause := read && len(signs) > 0
+		return l.Member == m.Config.Name && l.Fatal != "" && !hasOtherCause
 	})
 	unreadableV2 := data.Minor == 4 && binary.Minor >= 7
 	if !crashed && !unreadableV2 {

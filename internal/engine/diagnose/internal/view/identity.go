@@ -60,7 +60,7 @@ func outweighs(v Cluster, m, other Member) bool {
 
 // startedEmpty reports whether a member's cluster was bootstrapped only recently.
 func (m Member) startedEmpty() bool {
-	return m.Revision().Value < cluster.YoungClusterLimit && m.Facts.Disk.Value.Log.Value.Restored == 0
+	return m.IsYoung() && !m.WALShowsRestore()
 }
 
 // markReplaced finds members that would be mistaken for the cluster although their data is

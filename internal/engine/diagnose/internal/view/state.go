@@ -38,6 +38,8 @@ func stateOf(v Cluster, m Member) cluster.State {
 		return cluster.StateUnknown
 	case m.HasFatalDamage():
 		return cluster.StateDamaged
+	case m.HasUnreadWAL() && !v.QuorumServing:
+		return cluster.StateUnknown // it may have the last writes, and may still complete a quorum
 	}
 	return cluster.StateStopped
 }
