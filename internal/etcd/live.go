@@ -98,7 +98,7 @@ func (c *Client) kubeSystem(ctx context.Context) (uid cluster.Known[string], cre
 	const key = kube.Root + "namespaces/kube-system"
 	value, found, err := c.Get(ctx, key)
 	if err != nil && Expired(ctx) {
-		return cluster.From("", err).WithReason(cluster.ReasonSilent), created
+		return cluster.WithReason(cluster.ReasonSilent, cluster.From("", err)), created
 	}
 	if err != nil {
 		return uid, created
@@ -173,7 +173,7 @@ func (c *Client) Linearizable(ctx context.Context) cluster.Known[bool] {
 		return cluster.Is(true)
 	case isEtcdError(err, rpctypes.ErrGRPCPermissionDenied):
 		// etcd checks permissions only after the quorum has responded.
-		return knownWithCause(true, err).WithReason(cluster.ReasonLogin)
+		return cluster.WithReason(cluster.ReasonLogin, knownWithCause(true, err))
 	case isEtcdError(err, rpctypes.ErrGRPCNotSupportedForLearner, rpctypes.ErrGRPCCorrupt), isAuthError(err):
 		return cluster.Unknown[bool]("%v", clientError{err})
 	}

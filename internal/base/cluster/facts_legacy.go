@@ -52,8 +52,11 @@ func (c Config) ReplayedByName() (files []StagedFile) {
 // deriveReasons fills in the structured fields that old facts lack, by parsing their text.
 func (f *Facts) deriveReasons() {
 	eachStruct(reflect.ValueOf(f).Elem(), func(v reflect.Value) {
-		if old, ok := v.Addr().Interface().(interface{ deriveReason() }); ok {
-			old.deriveReason()
+		if !strings.HasPrefix(v.Type().Name(), "Known[") || v.FieldByName("OK").Bool() {
+			return
+		}
+		if reason := v.FieldByName("Reason"); reason.IsZero() {
+			reason.Set(reflect.ValueOf(reasonFromText(v.FieldByName("Why").String())))
 		}
 	})
 	for i := range f.Hosts {
@@ -65,12 +68,6 @@ func (f *Facts) deriveReasons() {
 				s.Names = NamesInLogLine(s.Cause, s.Sample)
 			}
 		}
-	}
-}
-
-func (k *Known[T]) deriveReason() {
-	if !k.OK && k.Reason == "" {
-		k.Reason = reasonFromText(k.Why)
 	}
 }
 

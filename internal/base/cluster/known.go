@@ -4,6 +4,8 @@ import "github.com/salvor-project/salvor/internal/base/i18n"
 
 // Known is a fact that may be unknown. A fact that could not be read is not the same as a fact that
 // is false: OK distinguishes them, and Why explains the failure.
+//
+// Prefer a function to a new method: Go compiles each method again for every T in Facts, in every package that uses Facts.
 type Known[T any] struct {
 	// Value is the fact. It is the zero value and has no meaning unless OK is true.
 	Value T `json:"value"`
@@ -52,8 +54,6 @@ func UnknownLike[T, U any](k Known[U]) Known[T] {
 	return Known[T]{Why: k.Why, WhyText: k.WhyText, Reason: k.Reason}
 }
 
-// unknown is not a method, because Go compiles each method of Known again for every T in Facts, in
-// every package that uses Facts.
 func unknown[T any](why i18n.Text, reason Reason) Known[T] {
 	k := Known[T]{Reason: reason}
 	k.Why, k.WhyText = i18n.Record(why)
@@ -67,7 +67,7 @@ func (k Known[T]) Get() (T, bool) { return k.Value, k.OK }
 func (k Known[T]) Explain() i18n.Text { return i18n.Recorded(k.Why, k.WhyText) }
 
 // WithReason returns k with the given Reason, for a failure that has no error to derive it from.
-func (k Known[T]) WithReason(r Reason) Known[T] {
+func WithReason[T any](r Reason, k Known[T]) Known[T] {
 	k.Reason = r
 	return k
 }

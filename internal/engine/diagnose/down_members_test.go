@@ -15,7 +15,7 @@ import (
 func withHungMembers(change func(w *stories.World, member string)) *stories.World {
 	w := stories.HealthyControlPlane().NoEtcd()
 	for _, name := range []string{"m1", "m2", "m3"} {
-		w.Member(name).Live = cluster.Unknown[cluster.LiveMember]("no answer in time").WithReason(cluster.ReasonSilent)
+		w.Member(name).Live = cluster.WithReason(cluster.ReasonSilent, cluster.Unknown[cluster.LiveMember]("no answer in time"))
 		change(w, name)
 	}
 	return w

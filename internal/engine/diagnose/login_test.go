@@ -23,8 +23,8 @@ func TestAuthFailureAdvice(t *testing.T) {
 	} {
 		w := stories.Serving()
 		w.Facts.Config.Client.User = x.user
-		w.Member("m2").Live.Value.Alarms = cluster.Unknown[[]cluster.Alarm]("refused").WithReason(x.reason)
-		w.Member("m2").Live.Value.Members = cluster.Unknown[[]cluster.MemberEntry]("refused").WithReason(x.reason)
+		w.Member("m2").Live.Value.Alarms = cluster.WithReason(x.reason, cluster.Unknown[[]cluster.Alarm]("refused"))
+		w.Member("m2").Live.Value.Members = cluster.WithReason(x.reason, cluster.Unknown[[]cluster.MemberEntry]("refused"))
 		w.Member("m2").Live.Value.Linearizable = cluster.Known[bool]{Value: true, Why: "refused", Reason: x.reason}
 		if got := diagnose.Diagnose(w.Facts).Unknown; !slices.ContainsFunc(got, func(u i18n.Text) bool { return u.Key == x.want }) {
 			t.Errorf("as %q, %s: %v, want %s", x.user, x.reason, got, x.want)

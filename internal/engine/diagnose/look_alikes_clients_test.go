@@ -173,7 +173,7 @@ func TestFailuresThatLookHealthy(t *testing.T) {
 		}, rules.BackupNoDigest},
 		"/readyz says ok although etcd rejects all clients": {func(w *stories.World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
-				w.Member(n).Live.Value.Linearizable = cluster.Unknown[bool]("etcdserver: user name is empty").WithReason(cluster.ReasonLogin)
+				w.Member(n).Live.Value.Linearizable = cluster.WithReason(cluster.ReasonLogin, cluster.Unknown[bool]("etcdserver: user name is empty"))
 			}
 		}, rules.AuthLockout},
 		"a restored cluster has kept its cluster ID": {func(w *stories.World) {

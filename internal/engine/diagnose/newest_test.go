@@ -105,7 +105,7 @@ func TestDanglingSymlinks(t *testing.T) {
 	for _, age := range []time.Duration{-time.Minute, 9000 * time.Hour} {
 		link := func(w *stories.World) diagnose.Diagnosis {
 			return diagnose.Diagnose(withSnapshot(w, "/b/latest", 0, func(s *cluster.SnapshotFacts) {
-				s.Modified, s.Trailer, s.DB = s.Modified.Add(-age), "", cluster.Unknown[cluster.DB]("%s", why).WithReason(cluster.ReasonDangling)
+				s.Modified, s.Trailer, s.DB = s.Modified.Add(-age), "", cluster.WithReason(cluster.ReasonDangling, cluster.Unknown[cluster.DB]("%s", why))
 			}).Facts)
 		}
 		c, ok := link(stories.Serving().Gone("m1", "m2", "m3").Snapshot(70)).Chosen()

@@ -61,7 +61,7 @@ func TestMayServeUnqueried(t *testing.T) {
 		if diagnose.MayServeUnqueried(*m) {
 			t.Fatal("a member that responded counts as not queried")
 		}
-		if m.Live = cluster.Unknown[cluster.LiveMember]("no answer").WithReason(reason); diagnose.MayServeUnqueried(*m) != want {
+		if m.Live = cluster.WithReason(reason, cluster.Unknown[cluster.LiveMember]("no answer")); diagnose.MayServeUnqueried(*m) != want {
 			t.Errorf("running with reason %q: got %v, want %v", reason, !want, want)
 		}
 		if m.Process.Value.Running = false; diagnose.MayServeUnqueried(*m) {

@@ -185,7 +185,7 @@ func TestPassingHealthRemovesNoFinding(t *testing.T) {
 		}
 	}
 	w := stories.HealthyControlPlane()
-	w.Member("m2").Live = cluster.Unknown[cluster.LiveMember]("context deadline exceeded").WithReason(cluster.ReasonSilent)
+	w.Member("m2").Live = cluster.WithReason(cluster.ReasonSilent, cluster.Unknown[cluster.LiveMember]("context deadline exceeded"))
 	w.Member("m2").Health[0].Ready = cluster.Is(cluster.APIHealth{Status: 503, Failed: []string{"linearizable_read"}, Passed: 2})
 	f, found := find(diagnose.Diagnose(w.Facts), rules.MemberStuck)
 	if !found || !strings.Contains(strings.Join(f.Evidence, "\n"), "/readyz: failed: linearizable_read") {
@@ -212,12 +212,12 @@ func TestUnresponsiveMemberOnOverloadedHost(t *testing.T) {
 		}, rules.Likely, "salvor diagnose"},
 		"busy, and the connection is refused": {func(w *stories.World, n string) {
 			w.Node(n).Pressure.Value.CPU.Value.Some = 91
-			w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("connect: connection refused").WithReason(cluster.ReasonRefused)
+			w.Member(n).Live = cluster.WithReason(cluster.ReasonRefused, cluster.Unknown[cluster.LiveMember]("connect: connection refused"))
 		}, rules.Certain, "salvor recover"},
 	} {
 		w := stories.HealthyControlPlane()
 		for _, n := range []string{"m1", "m2", "m3"} {
-			w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("context deadline exceeded").WithReason(cluster.ReasonSilent)
+			w.Member(n).Live = cluster.WithReason(cluster.ReasonSilent, cluster.Unknown[cluster.LiveMember]("context deadline exceeded"))
 			x.change(w, n)
 		}
 		w.NoEtcd()

@@ -165,7 +165,7 @@ func TestSeedPowerCutCertificates(t *testing.T) {
 	for _, n := range []string{"m1", "m2", "m3"} {
 		w.Dead(n).Damaged(n, cluster.DamageTornTail)
 		w.Member(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5, Version: "3.5.4"})
-		w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("transport: authentication handshake failed: x509: certificate has expired or is not yet valid").WithReason(cluster.ReasonRejected)
+		w.Member(n).Live = cluster.WithReason(cluster.ReasonRejected, cluster.Unknown[cluster.LiveMember]("transport: authentication handshake failed: x509: certificate has expired or is not yet valid"))
 		for i := range w.Member(n).Certificates {
 			w.Member(n).Certificates[i].Value.NotAfter = w.Facts.At.Add(-40 * 24 * time.Hour)
 		}

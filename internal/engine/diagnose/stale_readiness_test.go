@@ -23,7 +23,7 @@ func TestAPIServerStillReadyAfterAllDataIsLost(t *testing.T) {
 		w := stories.HealthyControlPlane().Gone("m1", "m2", "m3")
 		if c.running {
 			w.Member("m2").Process.Value.Running = true
-			w.Member("m2").Live = w.Member("m2").Live.WithReason(cluster.ReasonSilent)
+			w.Member("m2").Live = cluster.WithReason(cluster.ReasonSilent, w.Member("m2").Live)
 		}
 		node := &w.Facts.Hosts[0].Node
 		node.APIServers = stories.HealthyControlPlane().Facts.Hosts[0].Node.APIServers

@@ -80,7 +80,7 @@ func TestStepFollowsTheObservedCause(t *testing.T) {
 			n.Kubernetes.Value.Kubelet.Value = cluster.ServiceFacts{Unit: "kubelet", Active: "activating", Sub: "start-pre", Process: cluster.Is(false), Answers: cluster.Is(false)}
 		}), "Start the members", "salvor recover"},
 		"runtime is only slow": {eachNode(kubeadm(), func(n *cluster.NodeFacts) {
-			n.Kubernetes.Value.Runtime.Value.Answers = cluster.Unknown[bool]("timed out").WithReason(cluster.ReasonSilent)
+			n.Kubernetes.Value.Runtime.Value.Answers = cluster.WithReason(cluster.ReasonSilent, cluster.Unknown[bool]("timed out"))
 		}), "serving", ""},
 		"inodes used up": {eachNode(kubeadm().Dead("m1", "m2", "m3"), func(n *cluster.NodeFacts) {
 			n.Usage = []cluster.DiskUsage{{MountPoint: "/", Inodes: true, Dirs: []cluster.DirUsage{{Path: "/var/log/it's", Size: 600000, EmptyFiles: true}}}}

@@ -14,8 +14,8 @@ import (
 // makeUnobservable makes the status and the disks of running members unknown.
 func makeUnobservable(w *stories.World, live, disk cluster.Reason, ns ...string) {
 	for _, n := range ns {
-		w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("it was not asked").WithReason(live)
-		w.Member(n).Disk = cluster.Unknown[cluster.DataDir]("it was not read").WithReason(disk)
+		w.Member(n).Live = cluster.WithReason(live, cluster.Unknown[cluster.LiveMember]("it was not asked"))
+		w.Member(n).Disk = cluster.WithReason(disk, cluster.Unknown[cluster.DataDir]("it was not read"))
 	}
 	w.NoEtcd()
 }
@@ -88,8 +88,8 @@ func TestUnobservedFactsNameTheirRemedy(t *testing.T) {
 func TestUnobservedMember(t *testing.T) {
 	w := stories.HealthyControlPlane().Dead("m2")
 	w.Facts.Config.Hosts[1].Via = cluster.ViaLocal
-	w.Member("m2").Process = cluster.Unknown[cluster.ProcessFacts]("process 7 is an etcd whose files may not be looked at: run salvor as root or as its user").WithReason(cluster.ReasonDenied)
-	w.Member("m2").Disk = cluster.Unknown[cluster.DataDir]("open /d: permission denied").WithReason(cluster.ReasonDenied)
+	w.Member("m2").Process = cluster.WithReason(cluster.ReasonDenied, cluster.Unknown[cluster.ProcessFacts]("process 7 is an etcd whose files may not be looked at: run salvor as root or as its user"))
+	w.Member("m2").Disk = cluster.WithReason(cluster.ReasonDenied, cluster.Unknown[cluster.DataDir]("open /d: permission denied"))
 	d := diagnose.Diagnose(w.Facts)
 	if d.Scenario != diagnose.Degraded || d.Summary.Key != "scenario.unseen" || d.Next != "sudo salvor diagnose" || !strings.Contains(actions(d), diagnose.ActReadRest) {
 		t.Errorf("got %s (%s), next %q and actions %s, want advice to run as root", d.Scenario, d.Summary, d.Next, actions(d))

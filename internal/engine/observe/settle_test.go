@@ -135,7 +135,7 @@ func TestIntegrationIdentityThatTimedOutIsAskedAgain(t *testing.T) {
 	t.Parallel()
 	c := newThreeMembers(t)
 	c.ready()
-	timedOut := cluster.From("", context.DeadlineExceeded).WithReason(cluster.ReasonSilent)
+	timedOut := cluster.WithReason(cluster.ReasonSilent, cluster.From("", context.DeadlineExceeded))
 	for name, x := range map[string]struct {
 		uids [3]cluster.Known[string]
 		want bool

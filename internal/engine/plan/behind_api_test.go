@@ -13,7 +13,7 @@ import (
 // silent makes running members fail to respond to Salvor, for the given reason.
 func silent(w *stories.World, why cluster.Reason, ns ...string) {
 	for _, n := range ns {
-		w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("some words").WithReason(why)
+		w.Member(n).Live = cluster.WithReason(why, cluster.Unknown[cluster.LiveMember]("some words"))
 	}
 }
 

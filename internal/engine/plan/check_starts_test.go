@@ -80,7 +80,7 @@ func TestDataOfAStrayEtcdIsSavedFirst(t *testing.T) {
 	w := stories.HealthyControlPlane().WithPrograms().Dead("m1")
 	m, s := w.Member("m1"), &w.Node("m1").Setup.Value
 	m.Start = cluster.Is(cluster.NextStart{DataDir: "/x", Unmounted: true, Astray: true})
-	m.Live = m.Live.WithReason(cluster.ReasonOtherEtcd)
+	m.Live = cluster.WithReason(cluster.ReasonOtherEtcd, m.Live)
 	s.Programs[2].Problem = m.Start.Value.Harm("m1")
 	s.Remedy = cluster.Remedy{Trouble: cluster.Trouble{Link: cluster.LinkEtcd, UnsafeStart: s.Programs[2].Problem},
 		Steps: []i18n.Text{i18n.Verbatim("restore etcd.yaml")}, Edits: []cluster.FileEdit{{}}, Restart: []string{"etcd"}}

@@ -68,7 +68,7 @@ func TestDataIsSavedBeforeAStartThatCouldOverwriteIt(t *testing.T) {
 func TestTaskSavesDataBeforeItStartsAMember(t *testing.T) {
 	restart := plan.OneAfterAnother("hm3", action.StopMember{Member: "m3"}, action.StartMember{Member: "m3"})
 	unread := stories.Serving().Dead("m3")
-	unread.Member("m3").Disk = cluster.Unknown[cluster.DataDir]("timed out").WithReason(cluster.ReasonSilent)
+	unread.Member("m3").Disk = cluster.WithReason(cluster.ReasonSilent, cluster.Unknown[cluster.DataDir]("timed out"))
 	hung := stories.Serving().Dead("m3")
 	hung.Member("m3").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 7, Since: hung.Facts.At.Add(-time.Hour)})
 	// A db at revision 1 has no key, but its WAL may have writes.

@@ -40,7 +40,7 @@ func TestQueryFailureExplainsTheFix(t *testing.T) {
 		{"", "salvor", "fix `client`"},
 	} {
 		w := stories.Serving()
-		w.Facts.Config.Client.User, w.Member("m2").Live = c.user, cluster.Unknown[cluster.LiveMember]("no").WithReason(c.why)
+		w.Facts.Config.Client.User, w.Member("m2").Live = c.user, cluster.WithReason(c.why, cluster.Unknown[cluster.LiveMember]("no"))
 		_, err := planFrom(w, "")
 		wantError(t, c.says, err, c.says)
 	}

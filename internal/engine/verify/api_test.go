@@ -57,13 +57,13 @@ func TestAPIChecksDetectFaults(t *testing.T) {
 			a.Objects, b.Objects = cluster.Unknown[int64]("no source"), cluster.Unknown[int64]("no source")
 		}},
 		{"old tokens are refused", "api-token", casefile.Failed, "401", func(a, b *apiResult) {
-			a.Token, b.Token = cluster.Unknown[string]("status 401: Unauthorized").WithReason(cluster.ReasonLogin), cluster.Unknown[string]("no pod")
+			a.Token, b.Token = cluster.WithReason(cluster.ReasonLogin, cluster.Unknown[string]("status 401: Unauthorized")), cluster.Unknown[string]("no pod")
 		}},
 		{"there is no old token", "api-token", casefile.NotApplicable, "no pod", func(a, b *apiResult) {
 			a.Token, b.Token = cluster.Unknown[string]("no pod"), cluster.Unknown[string]("no pod")
 		}},
 		{"one host has no valid token", "api-token", hasPassed, "system:serviceaccount", func(a, _ *apiResult) {
-			a.Token = cluster.Unknown[string]("status 401: Unauthorized").WithReason(cluster.ReasonLogin)
+			a.Token = cluster.WithReason(cluster.ReasonLogin, cluster.Unknown[string]("status 401: Unauthorized"))
 		}},
 		{"an old watch stays open", "api-watch", casefile.Failed, "https://b", func(_, b *apiResult) { b.TooOld = cluster.Is(false) }},
 		{"the watch could not be tested", "api-watch", casefile.NotKnown, "timed out", func(_, b *apiResult) { b.TooOld = cluster.Unknown[bool]("timed out") }},

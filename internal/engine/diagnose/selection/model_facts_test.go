@@ -113,11 +113,11 @@ func (m *model) observeMember(w *stories.World, i int) {
 	d, f := m.disks[i], w.Member(memberName(i))
 	f.Disk, f.Hazards = d.facts(i, m.hasAuth || d.restarted) // a locked db allows no forecast
 	if d.restarted {
-		f.Live = cluster.Unknown[cluster.LiveMember]("timed out").WithReason(cluster.ReasonSilent)
+		f.Live = cluster.WithReason(cluster.ReasonSilent, cluster.Unknown[cluster.LiveMember]("timed out"))
 		return
 	}
 	if !d.serving {
-		f.Process, f.Live = cluster.Is(cluster.ProcessFacts{}), cluster.Unknown[cluster.LiveMember]("refused").WithReason(cluster.ReasonRefused)
+		f.Process, f.Live = cluster.Is(cluster.ProcessFacts{}), cluster.WithReason(cluster.ReasonRefused, cluster.Unknown[cluster.LiveMember]("refused"))
 		return
 	}
 	e, hash := d.wal, d.wal.id

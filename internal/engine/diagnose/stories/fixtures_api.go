@@ -44,7 +44,7 @@ func apiFixtures() []Fixture {
 			a.Live, a.Ready, a.Refused = unsaid, unsaid, 429
 		}},
 		{Code: rules.APIOverloaded, Break: func(w *World) {
-			w.Objects("m2").Nodes = cluster.Unknown[[]cluster.NodeState]("GET /api/v1/nodes: status 429: Too many requests, please try again later.").WithReason(cluster.ReasonTooMany)
+			w.Objects("m2").Nodes = cluster.WithReason(cluster.ReasonTooMany, cluster.Unknown[[]cluster.NodeState]("GET /api/v1/nodes: status 429: Too many requests, please try again later."))
 		}},
 		logs(rules.APICannotDecrypt, "kube-apiserver", cluster.CauseNoEncryptionKey),
 		logs(rules.TokenRejected, "kube-apiserver", cluster.CauseTokenSignature),

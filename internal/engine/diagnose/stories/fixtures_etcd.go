@@ -43,7 +43,7 @@ func serviceFixtures() []Fixture {
 		{Code: rules.CorruptAlarm, Break: alarm("CORRUPT")},
 		{Code: rules.CorruptAlarm, Break: func(w *World) { // all members reject Salvor, but their health endpoints show the alarm
 			for _, n := range []string{"m1", "m2", "m3"} {
-				w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("remote error: tls: bad certificate").WithReason(cluster.ReasonRejected)
+				w.Member(n).Live = cluster.WithReason(cluster.ReasonRejected, cluster.Unknown[cluster.LiveMember]("remote error: tls: bad certificate"))
 				w.Member(n).Health[0].Health = cluster.Is(cluster.HealthAnswer{Status: 503, Reason: "ALARM CORRUPT"})
 				w.Member(n).Health[0].Ready = cluster.Is(cluster.APIHealth{Status: 503, Failed: []string{"data_corruption"}, Passed: 2})
 			}
@@ -54,7 +54,7 @@ func serviceFixtures() []Fixture {
 		}},
 		{Code: rules.Fragmented, Break: func(w *World) { w.Member("m2").Live.Value.DBSize = 900 << 20 }},
 		{Code: rules.AuthLockout, Break: func(w *World) {
-			w.Member("m2").Live.Value.Linearizable = cluster.Unknown[bool]("etcdserver: user name is empty").WithReason(cluster.ReasonLogin)
+			w.Member("m2").Live.Value.Linearizable = cluster.WithReason(cluster.ReasonLogin, cluster.Unknown[bool]("etcdserver: user name is empty"))
 		}},
 		{Code: rules.RequestTooLarge, Break: func(w *World) { w.Logged("m2", "kube-apiserver", cluster.CauseTooLarge, 2) }},
 		{Code: rules.VersionHazard, Break: version("3.5.4", "m1", "m2", "m3")},

@@ -13,7 +13,7 @@ func (w *World) PeerPortsClosed() *World {
 	address := func(i int) string { return fmt.Sprintf("10.0.0.%d:2380", i+1) }
 	for i := range w.Facts.Hosts {
 		h := &w.Facts.Hosts[i]
-		h.Members[0].Live = cluster.Unknown[cluster.LiveMember]("context deadline exceeded").WithReason(cluster.ReasonSilent)
+		h.Members[0].Live = cluster.WithReason(cluster.ReasonSilent, cluster.Unknown[cluster.LiveMember]("context deadline exceeded"))
 		network := cluster.NetworkFacts{Listening: []string{address(i)}, Blocked: []cluster.BlockedPort{{Port: cluster.PortPeer, Address: address(i),
 			Rule: "-A INPUT -j REJECT", Open: "iptables -I INPUT -p tcp --dport 2380 -j ACCEPT"}}}
 		for j, other := range w.Facts.Hosts {

@@ -82,7 +82,7 @@ func (w *World) Member(n string) *cluster.MemberFacts {
 func (w *World) Dead(ns ...string) *World {
 	for _, n := range ns {
 		w.Member(n).Process = cluster.Is(cluster.ProcessFacts{})
-		w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("connection refused").WithReason(cluster.ReasonRefused)
+		w.Member(n).Live = cluster.WithReason(cluster.ReasonRefused, cluster.Unknown[cluster.LiveMember]("connection refused"))
 	}
 	return w.failAPIsIfAllDown()
 }

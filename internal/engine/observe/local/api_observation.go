@@ -94,7 +94,7 @@ func (h localHost) startAPIObservation(ctx context.Context, k cluster.Known[clus
 		if wait.Sleep(probing, cachedTimeout) != nil { // full has canceled probing, so the probes are done
 			return full()
 		}
-		return APIFacts{Servers: servers, Neighbours: h.probedNeighbours(ctx, k), Objects: cluster.From(cluster.APIObjects{}, client.ErrNotAwaited).WithReason(cluster.ReasonNotAwaited)}
+		return APIFacts{Servers: servers, Neighbours: h.probedNeighbours(ctx, k), Objects: cluster.WithReason(cluster.ReasonNotAwaited, cluster.From(cluster.APIObjects{}, client.ErrNotAwaited))}
 	})
 	return apiObservation{full: full, provisional: func() APIFacts {
 		if f := early(); probing.Err() == nil {

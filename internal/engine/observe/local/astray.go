@@ -34,7 +34,7 @@ func markAstray(ctx context.Context, m cluster.Member, tls cluster.TLS, f cluste
 		f.Start.Value.Astray = err == nil && isNew && other != own
 	}
 	if f.Start.Value.Astray && servesNew {
-		f.Live = cluster.Unknown[cluster.LiveMember]("the etcd at %s started empty in %s, and does not use %s", live.Value.Endpoint, start.DataDir, m.DataDir).WithReason(cluster.ReasonOtherEtcd)
+		f.Live = cluster.WithReason(cluster.ReasonOtherEtcd, cluster.Unknown[cluster.LiveMember]("the etcd at %s started empty in %s, and does not use %s", live.Value.Endpoint, start.DataDir, m.DataDir))
 		f.Process, f.Health = cluster.Is(cluster.ProcessFacts{Unit: f.Process.Value.Unit}), nil
 		f.Metrics = cluster.Unknown[cluster.EtcdMetrics]("%s", f.Live.Explain())
 	}

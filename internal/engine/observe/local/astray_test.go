@@ -26,7 +26,7 @@ func TestIntegrationEtcdThatStartedEmptyIsNotTheMember(t *testing.T) {
 	own, restored, empty := holding("ours"), holding("ours"), holding("new")
 	onHost := func(dir string) cluster.NextStart { return cluster.NextStart{DataDir: dir, UnexpectedDir: dir} }
 	inContainer := cluster.NextStart{DataDir: "/var/lib/etcd-from-backup", Unmounted: true}
-	silent := cluster.MemberFacts{Start: cluster.Is(inContainer), Live: cluster.Unknown[cluster.LiveMember]("no response").WithReason(cluster.ReasonSilent)}
+	silent := cluster.MemberFacts{Start: cluster.Is(inContainer), Live: cluster.WithReason(cluster.ReasonSilent, cluster.Unknown[cluster.LiveMember]("no response"))}
 	if markAstray(wait.Context(t), own, cluster.TLS{}, silent).Start.Value.Astray {
 		t.Error("an etcd in its container counts as empty, although it has not said what it holds")
 	}

@@ -97,7 +97,7 @@ func (h localHost) scanKernelLog(ctx context.Context) cluster.Known[[]cluster.Lo
 	}
 	unknown := cluster.Unknown[[]cluster.LogMatch]("no kernel messages in the journal or in a log file: %v", last)
 	if hasNone {
-		return unknown.WithReason(cluster.ReasonUnavailable)
+		return cluster.WithReason(cluster.ReasonUnavailable, unknown)
 	}
 	return unknown
 }

@@ -20,7 +20,7 @@ func ObserveManaged(ctx context.Context, m cluster.Managed) cluster.HostFacts {
 	api := cluster.APIServer{Layer: cluster.LayerNone}
 	objects := cluster.Unknown[cluster.APIObjects]("the API server was not reached")
 	if c, err := client.ForNode(m.Node()); err != nil {
-		api.Ready = cluster.From(cluster.APIHealth{}, err).WithReason(cluster.ReasonLogin)
+		api.Ready = cluster.WithReason(cluster.ReasonLogin, cluster.From(cluster.APIHealth{}, err))
 	} else {
 		defer c.Close()
 		if api = probeWithCredentials(ctx, c); api.Layer == cluster.LayerHTTP && api.Ready.Reason != cluster.ReasonLogin {

@@ -26,7 +26,7 @@ func (h localHost) queryMember(ctx context.Context, m cluster.Member, tls cluste
 		return withClosedPort(ctx, queried, etcd.Live(ctx, queried, tls, h.cfg.Members...))
 	})
 	if !live.OK && errors.Is(context.Cause(ctx), errNoLeaderYet) {
-		return cluster.From(cluster.LiveMember{}, errNoLeaderYet).WithReason(cluster.ReasonSilent)
+		return cluster.WithReason(cluster.ReasonSilent, cluster.From(cluster.LiveMember{}, errNoLeaderYet))
 	}
 	return live
 }

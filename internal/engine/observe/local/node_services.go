@@ -141,7 +141,7 @@ func (h localHost) acceptsConnections(ctx context.Context, network, address stri
 	case errors.Is(err, fs.ErrPermission):
 		return cluster.Unknown[bool]("%v", err)
 	case errors.Is(err, fs.ErrNotExist) && h.container:
-		return cluster.Unknown[bool]("%v", errContainer).WithReason(cluster.ReasonUnavailable)
+		return cluster.WithReason(cluster.ReasonUnavailable, cluster.Unknown[bool]("%v", errContainer))
 	}
 	return failedAnswer(ctx, err)
 }
@@ -149,7 +149,7 @@ func (h localHost) acceptsConnections(ctx context.Context, network, address stri
 // failedAnswer returns the result of a failed request. If time ran out, the service may only be slow.
 func failedAnswer(ctx context.Context, err error) cluster.Known[bool] {
 	if ctx.Err() != nil || cluster.ReasonOf(err) == cluster.ReasonSilent {
-		return cluster.Unknown[bool]("%v", err).WithReason(cluster.ReasonSilent)
+		return cluster.WithReason(cluster.ReasonSilent, cluster.Unknown[bool]("%v", err))
 	}
 	return probe.WithWhy(cluster.Is(false), i18n.ErrorText(err))
 }

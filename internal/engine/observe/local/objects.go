@@ -250,7 +250,7 @@ func namespaces(ctx context.Context, c *client.Client) (cluster.Known[[]string],
 	})
 	switch {
 	case !a.OK:
-		return cluster.Unknown[[]string]("%s", a.Explain()).WithReason(a.Reason), cluster.Unknown[string]("%s", a.Explain()).WithReason(a.Reason)
+		return cluster.WithReason(a.Reason, cluster.Unknown[[]string]("%s", a.Explain())), cluster.WithReason(a.Reason, cluster.Unknown[string]("%s", a.Explain()))
 	case a.Value.system == "":
 		return cluster.Is(a.Value.names), cluster.Unknown[string]("the kube-system namespace does not exist")
 	}

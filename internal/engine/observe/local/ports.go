@@ -25,8 +25,10 @@ func withoutForwardedStatus(f cluster.MemberFacts) cluster.MemberFacts {
 	stopped := f.Process.OK && !f.Process.Value.Running && f.Start.Value.UnexpectedDir == ""
 	live, onDisk := f.Live.Value, f.Disk.Value.ClusterID
 	if stopped && f.Live.OK && onDisk.OK && onDisk.Value != live.ClusterID {
-		f.Live = cluster.Unknown[cluster.LiveMember]("%s belongs to another etcd (cluster %s), and no process uses %s",
-			live.Endpoint, live.ClusterID, f.Disk.Value.Path).WithReason(cluster.ReasonOtherEtcd)
+		f.Live = cluster.WithReason(
+			cluster.ReasonOtherEtcd, cluster.Unknown[cluster.LiveMember]("%s belongs to another etcd (cluster %s), and no process uses %s",
+				live.Endpoint, live.ClusterID, f.Disk.Value.Path))
+
 		f.Metrics = cluster.Unknown[cluster.EtcdMetrics]("%s", f.Live.Explain())
 	}
 	return f

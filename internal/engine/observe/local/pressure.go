@@ -51,7 +51,7 @@ func (h localHost) psi(what string) cluster.Known[cluster.Pressure] {
 	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return cluster.Unknown[cluster.Pressure]("the kernel does not report pressure stall information (enable it with the boot parameter psi=1)").WithReason(cluster.ReasonUnavailable)
+		return cluster.WithReason(cluster.ReasonUnavailable, cluster.Unknown[cluster.Pressure]("the kernel does not report pressure stall information (enable it with the boot parameter psi=1)"))
 	case err != nil || stats.Some == nil:
 		return cluster.Unknown[cluster.Pressure]("read /proc/pressure/%s: %v", what, cmp.Or(err, i18n.Errorf("no avg60 value found")))
 	}

@@ -33,7 +33,7 @@ func DanglingLink(path string) (link, target string, ok bool) {
 // cause, it names the link's target, which the system's error does not.
 func Inaccessible[T any](path string, err error) cluster.Known[T] {
 	if _, target, ok := DanglingLink(path); ok {
-		return cluster.Unknown[T]("a symbolic link points to %s, which does not exist: mount its volume, or remove the link", target).WithReason(cluster.ReasonDangling)
+		return cluster.WithReason(cluster.ReasonDangling, cluster.Unknown[T]("a symbolic link points to %s, which does not exist: mount its volume, or remove the link", target))
 	}
 	return cluster.Unknown[T]("%v", err)
 }

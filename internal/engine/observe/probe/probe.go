@@ -19,7 +19,7 @@ const NotFinished = "not finished in time"
 
 // TimedOut returns the unknown fact for a probe that timed out.
 func TimedOut[T any]() cluster.Known[T] {
-	return cluster.Unknown[T]("%s", NotFinishedText()).WithReason(cluster.ReasonSilent)
+	return cluster.WithReason(cluster.ReasonSilent, cluster.Unknown[T]("%s", NotFinishedText()))
 }
 
 // NotFinishedText returns NotFinished as a translatable message.
@@ -76,7 +76,7 @@ func Fact[T any](ctx context.Context, probe func() cluster.Known[T]) cluster.Kno
 // ExplainTimeout replaces the context package's error messages in k with an explanation for operators.
 func ExplainTimeout[T any](ctx context.Context, k cluster.Known[T]) cluster.Known[T] {
 	if k.Reason == cluster.ReasonCutOff || k.Reason == cluster.ReasonSilent && errors.Is(ctx.Err(), context.Canceled) {
-		k = WithWhy(k, cluster.CutOffText).WithReason(cluster.ReasonCutOff)
+		k = cluster.WithReason(cluster.ReasonCutOff, WithWhy(k, cluster.CutOffText))
 	}
 	if strings.Contains(k.Why, context.DeadlineExceeded.Error()) {
 		k = WithWhy(k, replaceInText(k.Explain(), context.DeadlineExceeded.Error(), i18n.Textf("no answer in time")))

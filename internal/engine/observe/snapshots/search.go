@@ -151,7 +151,7 @@ func (s *snapshotSearch) noteLink(f snapshotFile, cause error) {
 	if err != nil || link.Mode()&fs.ModeSymlink == 0 || !f.looksLikeSnapshot(cluster.SnapshotFacts{}) {
 		return // removed in the meantime, or not something that would be taken for a snapshot
 	}
-	db := probe.Inaccessible[cluster.DB](f.path, cause).WithReason(cluster.ReasonDangling)
+	db := cluster.WithReason(cluster.ReasonDangling, probe.Inaccessible[cluster.DB](f.path, cause))
 	facts := cluster.SnapshotFacts{Path: f.path, PathBytes: cluster.BytesIfInvalidUTF8(f.path), Modified: link.ModTime(), DB: db}
 	s.mu.Lock()
 	defer s.mu.Unlock()
