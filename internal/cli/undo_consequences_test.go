@@ -18,7 +18,8 @@ func TestIntegrationUndoConsequences(t *testing.T) {
 	s := newAPIFixture(t)
 	s.runPods(",persistentvolume-binder,horizontalpodautoscaling,pvc-protection,pv-protection")
 	s.apply(shopManifest)
-	for _, step := range []func(){s.undoKeepsClaims, s.rollbackKeepsClaims, s.skippedRevertRestartsNothing, s.undoKeepsADisk, s.undoReplacesStuckPods, s.undoLeavesTheAutoscaler, s.undoKeepsToItsNamespace,
+	for _, step := range []func(){s.undoKeepsClaims, s.rollbackKeepsClaims, s.skippedRevertRestartsNothing, s.undoKeepsADisk, s.undoKeepsAutoscaledClaims, s.recreationKeepsPods,
+		s.undoReplacesStuckPods, s.undoLeavesTheAutoscaler, s.undoKeepsToItsNamespace,
 		s.undoKeepsWhatWasEditedMeanwhile, s.undoesADefinitionAndItsResource, s.undoesAPolicyAndWhatItBlocks, s.undoReportsPodsThatDoNotRun} {
 		step()
 	}
@@ -47,6 +48,34 @@ func (s apiFixture) undoKeepsClaims() {
 	dir := s.wantOutput(exit.OK, "undo --yes "+s.newestChange("sts/loki"))
 	s.wantOutput(exit.OK, "case rollback --yes "+dir, "UNCHANGED: 1", "would delete the PVCs data-loki-0")
 	s.wantField(set, "spec replicas", "1")
+}
+
+func (s apiFixture) undoKeepsAutoscaledClaims() {
+	const set = "/apis/apps/v1/namespaces/shop/statefulsets/index"
+	s.statefulSet("index", "replicas: 1, persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}")
+	s.kubectl("autoscale sts/index -n shop --min=1 --max=1")
+	s.kubectl(`patch hpa index -n shop -p {"spec":{"minReplicas":2,"maxReplicas":2}}`)
+	s.waitForField(set, "status readyReplicas", "2")
+	id := s.newestChange("hpa/index")
+	s.wantOutput(exit.Stopped, "undo --yes "+id, "DELETES the PVCs data-index-1", "if its autoscaler scales it down to 1")
+	s.kubectl(`patch sts index -n shop -p {"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}`)
+	s.wantOutput(exit.Stopped, "undo --yes "+id+" "+s.newestChange("sts/index"), "DELETES the PVCs data-index-1")
+	s.wantField(set, "spec replicas", "2")
+}
+
+// A volume claim template is immutable, so people delete the StatefulSet without its pods in order to change it.
+func (s apiFixture) recreationKeepsPods() {
+	const set, pod = "/apis/apps/v1/namespaces/shop/statefulsets/files", "/api/v1/namespaces/shop/pods/files-0"
+	s.statefulSet("files", "replicas: 1")
+	uid := s.field(pod, "metadata uid")
+	s.shell(`kubectl get sts/files -n shop -o json | sed s/1Gi/2Gi/ >files.json
+kubectl delete sts/files -n shop --cascade=orphan
+kubectl create -f files.json`)
+	s.waitForField(set, "status readyReplicas", "1")
+	l := s.listChanges("sts/files").Changes
+	s.wantOutput(exit.OK, "undo --yes --allow-delete "+l[0].ID+" "+l[1].ID, "DELETE and recreate StatefulSet shop/files", "keeps its pods")
+	s.waitForField(set, "spec volumeClaimTemplates", "storage:1Gi")
+	s.wantField(pod, "metadata uid", uid)
 }
 
 func (s apiFixture) rollbackKeepsClaims() {

@@ -17,6 +17,8 @@ type API struct {
 	served   cache[string, []client.Served]
 	groups   cache[string, []string]
 	webhooks cache[string, []map[string]any]
+	// claims has the PVCs of a namespace, for their owners.
+	claims cache[string, map[string]map[string]any]
 }
 
 // NewAPI returns an API that uses c.

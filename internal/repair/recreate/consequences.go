@@ -1,83 +1,156 @@
 package recreate
 
 import (
-	"fmt"
+	"cmp"
+	"context"
+	"maps"
 	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
-// Consequences are what Kubernetes does because of a write.
-type Consequences struct {
-	// Destroys names the data that is deleted, which no rollback brings back. It is zero if there is none.
-	Destroys i18n.Text
-	// StartsPods is true if a workload gets new pods.
-	StartsPods bool
+// Write turns one version of an object into another. From is nil for a creation, and To for a deletion.
+type Write struct {
+	worklist.Ref
+	Edit
+	// Recreates is true if the object is deleted and created again for that.
+	Recreates bool
 }
 
-// ConsequencesOf judges a write that turns one version of an object into another. from is nil for a creation, and
-// to for a deletion.
-func ConsequencesOf(r worklist.Ref, from, to map[string]any) Consequences {
-	if to == nil {
-		return Consequences{Destroys: deletedWith(r, from)}
+// AsWrite returns the write that makes the edit in a way: in place, by a deletion, or by a deletion and a creation.
+func (e Edit) AsWrite(r worklist.Ref, how worklist.Change) Write {
+	return Write{Ref: r, Edit: e, Recreates: how == worklist.Recreated}
+}
+
+func (w Write) changes(path ...string) bool {
+	return !reflect.DeepEqual(edit.Get(w.From, path...), edit.Get(w.To, path...))
+}
+
+func (w Write) deletes() bool { return w.To == nil || w.Recreates }
+
+// StartsPods reports whether a workload gets new pods.
+func (w Write) StartsPods() bool {
+	if w.deletes() {
+		return w.Recreates && w.BecomesReady()
 	}
-	changes := func(path ...string) bool { return !reflect.DeepEqual(edit.Get(from, path...), edit.Get(to, path...)) }
-	rollsOut := changes("spec", "template") && !isRolloutPaused(to) || changes("spec", "replicas")
-	c := Consequences{StartsPods: r.Is("apps/Deployment", "apps/StatefulSet", "apps/DaemonSet") && rollsOut}
+	rollsOut := w.changes("spec", "template") && !isRolloutPaused(w.To) || w.changes("spec", "replicas")
+	return w.Is("apps/Deployment", "apps/StatefulSet", "apps/DaemonSet") && rollsOut
+}
+
+// OrphansPods reports whether a recreated StatefulSet leaves its pods to its successor. That cannot adopt pods with
+// other labels, another subdomain or other volumes.
+func (w Write) OrphansPods() bool {
+	fitsPods := !w.changes("spec", "selector") && !w.changes("spec", "serviceName") && slices.Equal(claimTemplates(w.From), claimTemplates(w.To))
+	return w.Recreates && w.Is("apps/StatefulSet") && fitsPods
+}
+
+// Destroys names the data that Kubernetes deletes because of a write, which no rollback brings back. It is zero if
+// there is none. Every writer of objects asks it. planned are the writes of autoscalers that will precede this one.
+func (a *API) Destroys(ctx context.Context, w Write, planned ...Write) (i18n.Text, error) {
+	near, err := a.surroundingsOf(ctx, w, planned)
+	if err != nil {
+		return i18n.Text{}, i18n.Errorf("check which data depends on %s: %w", w.Ref, err)
+	}
+	return w.destroys(near), nil
+}
+
+// surroundings are the other objects on which the consequences of a write depend.
+type surroundings struct {
+	// claims has PVCs by name: those in the object's namespace, or the one of a volume.
+	claims map[string]map[string]any
+	// pods are those of a StatefulSet's namespace, and autoscalers those that scale it.
+	pods        map[string]map[string]any
+	autoscalers []Write
+	// target is the StatefulSet that an autoscaler scales.
+	target Object
+}
+
+func (a *API) surroundingsOf(ctx context.Context, w Write, planned []Write) (near surroundings, err error) {
+	switch target, isAutoscaler := scaledSet(w); {
+	case isAutoscaler:
+		near.target.Ref = target
+		near.target.Body, _, err = a.Live(ctx, target)
+	case w.IsVolume():
+		if claim, isReserved := ClaimOf(w.From); isReserved && w.enablesReclaim() {
+			near.claims = map[string]map[string]any{}
+			near.claims[claim.Name], _, err = a.Live(ctx, claim)
+		}
+	case w.Is("apps/StatefulSet") && deletesClaims(w.To, "whenScaled"):
+		var errs [3]error
+		near.claims, errs[0] = a.byName(ctx, w.Namespace, "persistentvolumeclaims")
+		near.pods, errs[1] = a.byName(ctx, w.Namespace, "pods")
+		near.autoscalers, errs[2] = a.autoscalersOf(ctx, w.Ref, planned)
+		err = cmp.Or(errs[:]...)
+	case w.deletes() && w.Namespace != "":
+		near.claims, err = a.claims.get(w.Namespace, func() (map[string]map[string]any, error) {
+			return a.byName(ctx, w.Namespace, "persistentvolumeclaims")
+		})
+	}
+	return near, err
+}
+
+// byName returns the metadata of a core resource's objects in a namespace.
+func (a *API) byName(ctx context.Context, namespace, resource string) (map[string]map[string]any, error) {
+	all, err := a.Metadata(ctx, worklist.Ref{Version: "v1", Resource: resource, Namespace: namespace}.Collection())
+	index := map[string]map[string]any{}
+	for _, o := range all {
+		index[edit.Text(o, "metadata", "name")] = o
+	}
+	return index, err
+}
+
+func (w Write) destroys(near surroundings) i18n.Text {
+	if w.deletes() {
+		if data := w.deletedWith(near); !data.IsZero() || !w.OrphansPods() {
+			return data
+		}
+	}
 	switch {
-	case from == nil:
-	case r.IsVolume() && changes("spec", "persistentVolumeReclaimPolicy"):
-		isUnused := !slices.Contains([]string{"Bound", "Available"}, edit.Text(from, "status", "phase"))
-		if isUnused && edit.Text(to, "spec", "persistentVolumeReclaimPolicy") != "Retain" {
-			c.Destroys = i18n.Textf("the disk of %s, whose PVC is gone", r.String())
+	case w.Is("apps/StatefulSet"):
+		return w.scaledAway(near)
+	case near.target.Body != nil:
+		return w.autoscaledAway(near.target)
+	case w.IsVolume() && w.enablesReclaim() && isUnused(w.From, near):
+		return i18n.Textf("the disk of %s, whose PVC is gone", w.String())
+	case w.IsSnapshotContent() && w.changes("spec", "deletionPolicy"):
+		isReleased := Terminating(w.From) || edit.Get(w.From, "metadata", "annotations", "snapshot.storage.kubernetes.io/volumesnapshot-being-deleted") != nil
+		if isReleased && edit.Text(w.To, "spec", "deletionPolicy") != "Retain" {
+			return i18n.Textf("the snapshot of %s", w.String())
 		}
-	case r.IsSnapshotContent() && changes("spec", "deletionPolicy"):
-		isReleased := Terminating(from) || edit.Get(from, "metadata", "annotations", "snapshot.storage.kubernetes.io/volumesnapshot-being-deleted") != nil
-		if isReleased && edit.Text(to, "spec", "deletionPolicy") != "Retain" {
-			c.Destroys = i18n.Textf("the snapshot of %s", r.String())
-		}
-	case r.Is("apps/StatefulSet") && deletesClaims(to, "whenScaled"):
-		if claims := scaledAway(r, from, to); len(claims) > 0 {
-			c.Destroys = i18n.Textf("the PVCs %s of %s", strings.Join(claims, ", "), r.String())
-		}
-	}
-	return c
-}
-
-// deletedWith names the data that goes with an object. The operator of a custom resource may delete the volumes
-// and databases that it manages.
-func deletedWith(r worklist.Ref, body map[string]any) i18n.Text {
-	if r.HoldsData() || r.Custom() || deletesClaims(body, "whenDeleted") {
-		return i18n.Textf("%s with any data that it holds or manages", r.String())
 	}
 	return i18n.Text{}
 }
 
-func deletesClaims(statefulSet map[string]any, when string) bool {
-	return edit.Text(statefulSet, "spec", "persistentVolumeClaimRetentionPolicy", when) == "Delete"
+// enablesReclaim reports whether an existing volume gets a policy under which it is erased when it is released.
+func (w Write) enablesReclaim() bool {
+	const policy = "persistentVolumeReclaimPolicy"
+	return w.From != nil && w.changes("spec", policy) && edit.Text(w.To, "spec", policy) != "Retain"
 }
 
-// scaledAway returns the PVCs of the pods that a StatefulSet has, and no longer wants after a write.
-func scaledAway(r worklist.Ref, from, to map[string]any) (claims []string) {
-	const shown = 10
-	start, end := intAt(from, "spec", "ordinals", "start"), max(intAt(from, "spec", "replicas"), intAt(from, "status", "replicas"))
-	keptFrom := intAt(to, "spec", "ordinals", "start")
-	for i := start; i < start+end; i++ {
-		if i >= keptFrom && i < keptFrom+intAt(to, "spec", "replicas") {
-			continue
-		}
-		for _, template := range edit.List(from, "spec", "volumeClaimTemplates") {
-			if len(claims) == shown {
-				return append(claims, "…")
-			}
-			claims = append(claims, fmt.Sprintf("%s-%s-%d", edit.Text(template, "metadata", "name"), r.Name, i))
-		}
+// isUnused reports whether a volume is released, or will be. It stays Bound for as long as its PVC is being deleted.
+func isUnused(volume map[string]any, near surroundings) bool {
+	if phase := edit.Text(volume, "status", "phase"); phase != "Bound" {
+		return phase != "Available"
 	}
-	return claims
+	claim := near.claims[edit.Text(volume, "spec", "claimRef", "name")]
+	uid, _ := Identity(claim)
+	return Terminating(claim) || uid != edit.Text(volume, "spec", "claimRef", "uid")
+}
+
+// deletedWith names the data that goes with an object. The operator of a custom resource may delete the volumes
+// and databases that it manages, and the garbage collector deletes the PVCs that an object owns.
+func (w Write) deletedWith(near surroundings) i18n.Text {
+	if w.HoldsData() || w.Custom() || deletesClaims(w.From, "whenDeleted") {
+		return i18n.Textf("%s with any data that it holds or manages", w.String())
+	}
+	uid, _ := Identity(w.From)
+	owned := slices.DeleteFunc(slices.Sorted(maps.Keys(near.claims)), func(name string) bool {
+		return edit.Get(near.claims[name], "metadata", "ownerReferences", "uid="+uid) == nil
+	})
+	return claimsOf(w.Ref, owned)
 }
 
 func intAt(body map[string]any, path ...string) int {

@@ -37,8 +37,71 @@ func TestConsequences(t *testing.T) {
 	} {
 		from, _ := Decode([]byte(c.from))
 		to, _ := Decode([]byte(c.to)) // nil for a deletion
-		if got := ConsequencesOf(c.ref, from, to).Destroys.String(); !strings.Contains(got, c.destroys) || c.destroys == "" && got != "" {
-			t.Errorf("%s: got %q, want %q", name, got, c.destroys)
+		wantDestroyed(t, name, Write{Ref: c.ref, Edit: Edit{from, to}}, surroundings{}, c.destroys)
+	}
+}
+
+func wantDestroyed(t *testing.T, name string, w Write, near surroundings, want string) {
+	t.Helper()
+	got := w.destroys(near).String()
+	if (got == "") != (want == "") || !strings.Contains(got, want) {
+		t.Errorf("%s: got %q, want %q", name, got, want)
+	}
+}
+
+func TestConsequencesOfOtherObjects(t *testing.T) {
+	body := func(format string, args ...any) map[string]any {
+		o, err := Decode(fmt.Appendf(nil, format, args...))
+		if err != nil {
+			t.Fatal(err)
 		}
+		return o
+	}
+	set := func(replicas int, policy string) map[string]any {
+		return body(`{"spec": {"replicas": %d, "persistentVolumeClaimRetentionPolicy": {"whenScaled": %q}, "volumeClaimTemplates": [{"metadata": {"name": "data"}}]}}`, replicas, policy)
+	}
+	limits := func(minimum, maximum, load int) map[string]any {
+		return body(`{"spec": {"minReplicas": %d, "maxReplicas": %d, "targetCPUUtilizationPercentage": %d}}`, minimum, maximum, load)
+	}
+	volume := func(policy string) map[string]any {
+		return body(`{"spec": {"persistentVolumeReclaimPolicy": %q, "claimRef": {"name": "data", "uid": "1"}}, "status": {"phase": "Bound"}}`, policy)
+	}
+	db := worklist.Ref{Group: "apps", Kind: "StatefulSet", Name: "db"}
+	scale := func(from, to map[string]any) Write { return Write{Ref: db, Edit: Edit{from, to}} }
+	autoscale := func(from, to map[string]any) Write { return Write{Edit: Edit{from, to}} }
+	under := func(from, to map[string]any) surroundings {
+		return surroundings{autoscalers: []Write{autoscale(from, to)}, claims: map[string]map[string]any{"data-db-1": {}}}
+	}
+	claim := func(metadata string) surroundings {
+		return surroundings{claims: map[string]map[string]any{"data": body(`{"metadata": {%s}}`, metadata)}}
+	}
+	three := surroundings{target: Object{Ref: db, Body: set(3, "Delete")}}
+	orphans := surroundings{claims: map[string]map[string]any{"data-db-1": {}, "data-db-2": {}}, pods: map[string]map[string]any{"db-1": {}}}
+	reclaim := Write{Ref: worklist.Ref{Kind: "PersistentVolume"}, Edit: Edit{volume("Retain"), volume("Delete")}}
+	deletion := Write{Ref: worklist.Ref{Kind: "Pod", Name: "job"}, Edit: Edit{From: body(`{"metadata": {"uid": "7"}}`)}}
+	for name, c := range map[string]struct {
+		w        Write
+		near     surroundings
+		destroys string
+	}{
+		"a lower maximum":             {autoscale(limits(1, 5, 50), limits(1, 2, 50)), three, "PVCs data-db-2 of"},
+		"a maximum that suffices":     {autoscale(limits(1, 5, 50), limits(1, 3, 50)), three, ""},
+		"a lower minimum":             {autoscale(limits(3, 5, 50), limits(1, 5, 50)), three, "PVCs data-db-1, data-db-2 of"},
+		"a higher minimum":            {autoscale(limits(1, 5, 50), limits(2, 5, 50)), three, ""},
+		"another load":                {autoscale(limits(2, 5, 50), limits(2, 5, 90)), three, "PVCs data-db-2 of"},
+		"a new autoscaler":            {autoscale(nil, limits(2, 5, 50)), three, "PVCs data-db-2 of"},
+		"a target that retains":       {autoscale(nil, limits(1, 1, 50)), surroundings{target: Object{Ref: db, Body: set(3, "Retain")}}, ""},
+		"the policy and the maximum":  {scale(set(3, "Retain"), set(3, "Delete")), under(limits(1, 3, 50), limits(1, 2, 50)), "PVCs data-db-2 of"},
+		"the policy alone":            {scale(set(3, "Retain"), set(3, "Delete")), under(limits(1, 3, 50), limits(1, 3, 50)), ""},
+		"replicas above the maximum":  {scale(set(0, "Delete"), set(3, "Delete")), under(limits(1, 1, 50), limits(1, 1, 50)), "PVCs data-db-1 of"},
+		"pods that are adopted":       {scale(nil, set(1, "Delete")), orphans, "PVCs data-db-1 of"},
+		"a smaller successor":         {Write{Ref: db, Edit: Edit{set(2, "Delete"), set(1, "Delete")}, Recreates: true}, surroundings{}, "PVCs data-db-1 of"},
+		"a PVC that is in use":        {reclaim, claim(`"uid": "1"`), ""},
+		"a PVC that is being deleted": {reclaim, claim(`"uid": "1", "deletionTimestamp": "2026-01-02T00:00:00Z"`), "the disk"},
+		"another PVC of that name":    {reclaim, claim(`"uid": "2"`), "the disk"},
+		"the owner of a PVC":          {deletion, claim(`"ownerReferences": [{"uid": "7"}]`), "PVCs data of Pod job"},
+		"the neighbor of a PVC":       {deletion, claim(`"ownerReferences": [{"uid": "8"}]`), ""},
+	} {
+		wantDestroyed(t, name, c.w, c.near, c.destroys)
 	}
 }

@@ -39,9 +39,11 @@ type Question struct {
 	// Gone are the PVCs, as NAMESPACE/NAME, that do not get their volumes back.
 	Gone []string `json:"gone,omitempty"`
 	// Blocked are the objects of earlier batches that others need, and that cannot be created now.
-	Blocked  []worklist.Need `json:"blocked,omitempty"`
-	Conflict Conflict        `json:"conflict"`
-	Mode     worklist.Mode   `json:"mode,omitempty"`
+	Blocked []worklist.Need `json:"blocked,omitempty"`
+	// Autoscalers are the writes of autoscalers in earlier batches.
+	Autoscalers []Write       `json:"autoscalers,omitempty"`
+	Conflict    Conflict      `json:"conflict"`
+	Mode        worklist.Mode `json:"mode,omitempty"`
 	// Rebind allows recreating a PVC that is not bound to its former volume.
 	Rebind bool `json:"rebind,omitempty"`
 	// Manager is the field manager name to write with.
@@ -83,6 +85,8 @@ type Tried struct {
 	accepted bool
 	// related are the results for the object's volume and for its missing dependencies.
 	related []Tried
+	// live is the object that a merge or a replacement changes, and result is the outcome of its dry run.
+	live, result map[string]any
 }
 
 // ExplainDetail returns Detail, for printing.
@@ -95,6 +99,8 @@ type Answer struct {
 	Tried   []Tried         `json:"tried"`
 	Gone    []string        `json:"gone,omitempty"`
 	Blocked []worklist.Need `json:"blocked,omitempty"`
+	// Autoscalers, Gone and Blocked are for the next Question.
+	Autoscalers []Write `json:"autoscalers,omitempty"`
 }
 
 // Try performs a server-side dry run. Objects that the API server rejects are reported in the
@@ -119,6 +125,9 @@ func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
 			o := batch[i]
 			results[i], err = t.evaluate(ctx, &o)
 			results[i].Ref, results[i].Dependency = o.Ref, o.Dependency
+			if err == nil {
+				results[i].Destroys, err = t.judge(ctx, results[i])
+			}
 			return err
 		})
 		if err != nil {
@@ -126,10 +135,11 @@ func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
 		}
 		for _, one := range results {
 			t.recordSkipped(one)
+			t.recordAutoscaler(one)
 			all = append(append(all, one.related...), one)
 		}
 	}
-	return Answer{System: system, Tried: all, Gone: t.Gone, Blocked: t.Blocked}, nil
+	return Answer{System: system, Tried: all, Gone: t.Gone, Blocked: t.Blocked, Autoscalers: t.Autoscalers}, nil
 }
 
 type dryRun struct {
@@ -171,9 +181,6 @@ func (t *dryRun) evaluate(ctx context.Context, o *Object) (Tried, error) {
 		out, err := t.tryEdit(ctx, *o)
 		if out.Why == WhyRefused {
 			out = t.behindGates(*o, out)
-		}
-		if out.Change != "" {
-			out.Destroys = EditOf(o.Body).Consequences(o.Ref, out.Change).Destroys
 		}
 		return out, err
 	}

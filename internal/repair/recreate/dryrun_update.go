@@ -65,7 +65,7 @@ func (t *dryRun) tryChange(ctx context.Context, o Object, live map[string]any, c
 		out.Why = WhyExists
 		return out, nil
 	}
-	out.Body = copyOf(o.Body)
+	out.Body, out.live = copyOf(o.Body), live
 	body := copyOf(o.Body)
 	TakeManagers(body)
 	if _, err := Link(body, o.Namespace, t.ownerUIDLookup(ctx)); err != nil {
@@ -87,7 +87,7 @@ func (t *dryRun) tryChange(ctx context.Context, o Object, live map[string]any, c
 	if out.Differences = Differences(o.Ref, live, after); len(out.Differences) == 0 {
 		return Tried{Why: WhySame}, nil
 	}
-	out.Destroys = ConsequencesOf(o.Ref, live, after).Destroys
+	out.result = after
 	if note, managed := GitOpsNote(live); managed {
 		out.Notes = append(out.Notes, note)
 	}

@@ -34,15 +34,6 @@ func (e Edit) IsFor(live map[string]any) bool {
 	return edit.Text(live, "metadata", "uid") == edit.Text(e.From, "metadata", "uid")
 }
 
-// Consequences judges the edit if it is made in a way: in place, by a deletion, or by a deletion and a creation.
-func (e Edit) Consequences(r worklist.Ref, how worklist.Change) Consequences {
-	c := ConsequencesOf(r, e.From, e.To)
-	if how == worklist.Recreated {
-		c = Consequences{Destroys: deletedWith(r, e.From), StartsPods: r.BecomesReady()}
-	}
-	return c
-}
-
 // Managers returns the field managers to set afterwards, if any.
 func (e Edit) Managers() []any { return ManagersToRestore(e.To) }
 
@@ -120,6 +111,11 @@ func (t *dryRun) tryEdit(ctx context.Context, o Object) (Tried, error) {
 	}
 	if o.Intent != worklist.Recreated {
 		return skipped(WhyImmutable, ""), nil
+	}
+	if e.AsWrite(o.Ref, o.Intent).OrphansPods() {
+		out.Notes = append(out.Notes, i18n.Textf("keeps its pods, as after `kubectl delete --cascade=orphan`"))
+	} else if o.IsWorkload() && !o.Is("/Pod") {
+		out.Notes = append(out.Notes, i18n.Textf("loses all its pods at once, and is down until the new ones are ready"))
 	}
 	fresh := AsNew(o.Ref, body)
 	TakeManagers(fresh)

@@ -41,7 +41,7 @@ func (p *planner) try(ctx context.Context) error {
 		if err != nil {
 			return i18n.Errorf("query the API server on %s: %w", p.api.Name, err)
 		}
-		q.Gone, q.Blocked = a.Gone, a.Blocked
+		q.Gone, q.Blocked, q.Autoscalers = a.Gone, a.Blocked, a.Autoscalers
 		for _, tried := range a.Tried {
 			p.add(tried, byID[tried.ID()])
 		}

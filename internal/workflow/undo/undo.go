@@ -81,9 +81,9 @@ type Outcome struct {
 // startsPods reports whether the write gives a workload new pods.
 func (o Outcome) startsPods() bool {
 	if o.Change.IsEdit() {
-		return recreate.EditOf(o.content).Consequences(o.Object, o.Change).StartsPods
+		return recreate.EditOf(o.content).AsWrite(o.Object, o.Change).StartsPods()
 	}
-	return recreate.ConsequencesOf(o.Object, nil, o.content).StartsPods
+	return recreate.Edit{To: o.content}.AsWrite(o.Object, o.Change).StartsPods()
 }
 
 // target is an object with its current and its wanted content. Either is nil if it does not exist.

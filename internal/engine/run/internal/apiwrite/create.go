@@ -294,10 +294,10 @@ func (m *creator) write(ctx context.Context, o staged, live map[string]any, foun
 		mergedInto = live
 	}
 	body := recreate.PauseUntilRestored(recreate.Object{Ref: i.Ref, Body: o.body}, mergedInto)
+	if err := m.checkConsequences(ctx, i, live, body); err != nil {
+		return err
+	}
 	if found {
-		if err := m.checkConsequences(i, live, body); err != nil {
-			return err
-		}
 		if err := m.log.save(i, live); err != nil {
 			return err
 		}

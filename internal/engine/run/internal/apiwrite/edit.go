@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/changes"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
@@ -48,7 +49,7 @@ func (m *creator) editOne(ctx context.Context, i worklist.Item) error {
 	if len(conflicts) > 0 {
 		return rejectf(http.StatusBadRequest, "%s changed after the plan was made: run salvor undo again", strings.Join(conflicts, ", "))
 	}
-	if err := cmp.Or(m.checkConsequences(i, live, body), m.checkAdmitted(ctx, i, e, body)); err != nil {
+	if err := cmp.Or(m.checkConsequences(ctx, i, live, body), m.checkAdmitted(ctx, i, e, body)); err != nil {
 		return err
 	}
 	if isDone := reflect.DeepEqual(body, live); !wasBegun || !isDone {
@@ -64,13 +65,19 @@ func (m *creator) editOne(ctx context.Context, i worklist.Item) error {
 
 // checkConsequences refuses a write that would destroy data, unless the plan has shown that. It also refuses to start
 // pods on a ConfigMap or Secret that could not be reverted.
-func (m *creator) checkConsequences(i worklist.Item, live, body map[string]any) error {
-	c := recreate.Edit{From: live, To: body}.Consequences(i.Ref, i.Change)
-	if !c.Destroys.IsZero() && !i.Destroys {
-		return rejectf(http.StatusBadRequest, "it would now delete %s, which the plan has not shown: make a new plan", c.Destroys)
+func (m *creator) checkConsequences(ctx context.Context, i worklist.Item, live, body map[string]any) error {
+	w := recreate.Edit{From: live, To: body}.AsWrite(i.Ref, i.Change)
+	data, err := m.api.Destroys(ctx, w)
+	switch {
+	case err != nil:
+		return err
+	case !data.IsZero() && !i.Destroys:
+		return rejectf(http.StatusBadRequest, "it would now delete %s, which the plan has not shown: make a new plan", data)
+	case live == nil || !w.StartsPods(): // load has checked what a new object needs
+		return nil
 	}
 	for _, n := range recreate.Needs(recreate.Object{Ref: i.Ref, Body: body}) {
-		if c.StartsPods && m.refused[n.Need] {
+		if m.refused[n.Need] {
 			return rejectf(http.StatusFailedDependency, "it depends on %s %s", n.Kind, n.Name)
 		}
 	}
@@ -108,6 +115,9 @@ func (m *creator) update(ctx context.Context, o staged) error {
 }
 
 func (m *creator) removeOne(ctx context.Context, i worklist.Item, live map[string]any) error {
+	if err := m.checkConsequences(ctx, i, live, nil); err != nil {
+		return err
+	}
 	if err := m.log.save(i, live); err != nil {
 		return err
 	}
@@ -134,13 +144,13 @@ func (m *creator) swap(ctx context.Context, i worklist.Item, former, body map[st
 	formerUID, _ := recreate.Identity(former)
 	for range wait.UpTo(ctx, deletionTimeout, 100*time.Millisecond) {
 		live, found, err := m.api.Live(ctx, i.Ref)
-		switch uid, version := recreate.Identity(live); {
+		switch uid, _ := recreate.Identity(live); {
 		case err != nil:
 		case !found:
 			return m.createAgain(ctx, i, body)
 		case recreate.Terminating(live):
 		case uid == formerUID:
-			err = m.api.Delete(ctx, i.Path(), uid, version)
+			err = m.makeWay(ctx, recreate.Edit{From: live, To: body}.AsWrite(i.Ref, worklist.Recreated))
 		case m.wrote(live):
 			return live, nil
 		default:
@@ -151,6 +161,17 @@ func (m *creator) swap(ctx context.Context, i worklist.Item, former, body map[st
 		}
 	}
 	return nil, cmp.Or(ctx.Err(), rejectf(http.StatusBadRequest, "an object with this name is still being deleted"))
+}
+
+// makeWay deletes an object that is about to be created again.
+func (m *creator) makeWay(ctx context.Context, w recreate.Write) error {
+	uid, version := recreate.Identity(w.From)
+	if !w.OrphansPods() {
+		return m.api.Delete(ctx, w.Path(), uid, version)
+	}
+	options := edit.Object{"propagationPolicy": "Orphan", "preconditions": edit.Object{"uid": uid, "resourceVersion": version}}
+	_, err := m.api.Do(ctx, http.MethodDelete, w.Path(), options, nil)
+	return err
 }
 
 func (m *creator) createAgain(ctx context.Context, i worklist.Item, body map[string]any) (map[string]any, error) {
@@ -187,6 +208,8 @@ func (b *undoer) undoDeletion(ctx context.Context, i worklist.Item) error {
 		}
 	} else if i.HoldsData() {
 		why = i18n.Textf("its data was deleted with it")
+	} else {
+		why, err = b.wouldDelete(ctx, recreate.Edit{To: former}.AsWrite(i.Ref, worklist.Created))
 	}
 	if err != nil || !why.IsZero() {
 		b.keep(i.Ref, live, why)

@@ -184,14 +184,14 @@ func (b *undoer) reasonToKeep(ctx context.Context, n Record, live map[string]any
 		return i18n.Textf("it has since been deleted and created again"), nil
 	case mark != n.Fingerprint:
 		return i18n.Textf("it has since been modified"), nil
-	case n.Is("apps/StatefulSet") && (!n.Replaced || n.Change == worklist.Recreated):
-		return wouldDelete(n.Ref, live, nil), nil
+	case n.Is("apps/StatefulSet") && !n.Replaced:
+		return b.wouldDelete(ctx, recreate.Edit{From: live}.AsWrite(n.Ref, worklist.Removed))
 	case n.Replaced:
 		former, _, err := b.log.loadSaved(n.Item)
 		if former == nil {
 			return i18n.Text{}, err
 		}
-		return wouldDelete(n.Ref, live, former), nil
+		return b.wouldDelete(ctx, recreate.Edit{From: live, To: former}.AsWrite(n.Ref, n.Change))
 	}
 	held, err := b.api.Contents(ctx, n.Ref, live)
 	if err != nil || len(held) == 0 {
@@ -201,11 +201,12 @@ func (b *undoer) reasonToKeep(ctx context.Context, n Record, live map[string]any
 }
 
 // wouldDelete says which data a write would destroy, or returns the zero Text.
-func wouldDelete(r worklist.Ref, from, to map[string]any) i18n.Text {
-	if data := recreate.ConsequencesOf(r, from, to).Destroys; !data.IsZero() {
-		return i18n.Textf("the rollback would delete %s", data)
+func (b *undoer) wouldDelete(ctx context.Context, w recreate.Write) (i18n.Text, error) {
+	data, err := b.api.Destroys(ctx, w)
+	if data.IsZero() {
+		return data, err
 	}
-	return i18n.Text{}
+	return i18n.Textf("the rollback would delete %s", data), nil
 }
 
 // undo restores the object that a write replaced, or deletes the one that it created.
