@@ -99,9 +99,7 @@ func isDerivedDeletion(o recreate.Object, ignored []string) bool {
 	if o.Body == nil {
 		return isDerivedKind(o.Ref)
 	}
-	_, isHelmRecord := recreate.RecordOf(o.Ref)
-	isPruned := isHelmRecord && o.Labels()["status"] == "superseded"
 	isReclaimed := o.IsVolume() && !recreate.SurvivesDeletion(o) && edit.Text(o.Body, "status", "phase") == "Released"
-	return isPruned || isReclaimed || isGenerated(o) || recreate.SkipReason(o, false) == recreate.WhyFinished ||
+	return isReclaimed || isGenerated(o) || recreate.SkipReason(o, false) == recreate.WhyFinished ||
 		slices.Contains(ignored, newestWriter(o.Body).manager)
 }

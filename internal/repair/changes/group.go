@@ -58,7 +58,7 @@ func markReleases(all []Change) []Change {
 func joinCommands(all []*Change, id func(*Change) *string) {
 	var first *Change
 	members := map[worklist.Need]bool{}
-	deletedNamespaces, releases := map[string]*Change{}, map[string]*Change{}
+	deletedNamespaces, releases := namespaceDeletions{}, map[string]*Change{}
 	join := func(c, first *Change) {
 		*id(first) = cmp.Or(*id(first), groupPrefix+first.ID)
 		*id(c) = *id(first)
@@ -70,14 +70,9 @@ func joinCommands(all []*Change, id func(*Change) *string) {
 			first = nil
 			continue
 		}
-		if deletion := deletedNamespaces[c.Object.Namespace]; deletion != nil && c.Action == Deleted {
+		if deletion := deletedNamespaces.causeOf(c); deletion != nil {
 			join(c, deletion)
 			continue
-		}
-		if c.Object.Is("/Namespace") {
-			if delete(deletedNamespaces, c.Object.Name); c.Action == Deleted {
-				deletedNamespaces[c.Object.Name] = c
-			}
 		}
 		if first != nil && c.continues(*first, *all[i-1]) && !members[c.Object.ID()] {
 			join(c, first)
@@ -87,6 +82,30 @@ func joinCommands(all []*Change, id func(*Change) *string) {
 		}
 		members[c.Object.ID()] = true
 	}
+}
+
+// namespaceDeletions has the namespaces that are being deleted.
+type namespaceDeletions map[string]namespaceDeletion
+
+type namespaceDeletion struct {
+	change  *Change
+	members map[worklist.Need]bool
+}
+
+// causeOf takes the next change, and returns the deletion of a namespace that it is part of, or nil. A restore brings a
+// namespace back without a write. It shows when an object is created in it, or is deleted for the second time.
+func (all namespaceDeletions) causeOf(c *Change) *Change {
+	d, isBeingDeleted := all[c.Object.Namespace]
+	switch {
+	case c.Object.Is("/Namespace") && c.Action == Deleted:
+		all[c.Object.Name] = namespaceDeletion{c, map[worklist.Need]bool{}}
+	case c.Object.Is("/Namespace"), c.Action == Created, d.members[c.Object.ID()]:
+		delete(all, c.Object.Home())
+	case isBeingDeleted && c.Action == Deleted:
+		d.members[c.Object.ID()] = true
+		return d.change
+	}
+	return nil
 }
 
 // continues reports whether c can be from the command that made first and previous. Helm deletes objects at the

@@ -50,6 +50,30 @@ func TestHelmUpgradeIsOneNamedGroup(t *testing.T) {
 	}
 }
 
+func deletionOf(seconds int, namespace, name, metadata string) Write {
+	at := noon.Add(time.Duration(seconds) * time.Second)
+	w := written(namespace, name, metadata, "helm", at, at, nil)
+	return Write{Key: w.Key, Before: w.After, Replaces: int64(seconds + 1), At: at}
+}
+
+func TestDeletionAfterARestoreIsNotPartOfTheNamespaces(t *testing.T) {
+	namespace := Write{Key: "/registry/namespaces/shop", Before: []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"shop"}}`), Replaces: 1, At: noon}
+	all := listOf(namespace, deletionOf(6, "shop", "a", ""), deletionOf(20, "shop", "b", ""), deletionOf(90, "shop", "a", ""))
+	if len(all) != 4 || all[0].Group == "" || all[2].Group != all[0].Group || all[3].Group != "" {
+		t.Errorf("got %+v, want a group of three and a single deletion", all)
+	}
+}
+
+func TestHelmHistoryIsDeletedOnlyWithItsRelease(t *testing.T) {
+	record := func(seconds, revision int, status string) Write {
+		return deletionOf(seconds, "shop", fmt.Sprint("sh.helm.release.v1.site.v", revision), `"labels":{"status":"`+status+`"},`)
+	}
+	all := listOf(record(0, 1, "superseded"), record(100, 2, "superseded"), record(101, 3, "deployed"))
+	if len(all) != 2 || all[0].Object.Name != "sh.helm.release.v1.site.v2" {
+		t.Errorf("got %+v, want the revisions 2 and 3", all)
+	}
+}
+
 func TestClaimedTimeMustFitTheWrite(t *testing.T) {
 	for claimed, want := range map[time.Time]time.Time{noon.Add(-3 * time.Second): noon.Add(-3 * time.Second), noon.AddDate(6, 0, 0): noon, noon.AddDate(-1, 0, 0): noon} {
 		if got := listOf(written("shop", "a", "", "kubectl-create", claimed, noon, nil))[0].At; !got.Equal(want) {

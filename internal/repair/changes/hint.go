@@ -65,6 +65,27 @@ func withoutAutoscaling(all []Change) []Change {
 	return slices.DeleteFunc(all, func(c Change) bool { return scaled[c.ID] })
 }
 
+// withoutPruning removes the deletions of Helm's superseded records, unless their whole release was deleted. Helm
+// needs those for a rollback.
+func withoutPruning(all []Change) []Change {
+	superseded, removals := map[string]recreate.Release{}, map[recreate.Release][]time.Time{}
+	for _, c := range all {
+		release, isRecord := recreate.RecordOf(c.Object)
+		if !isRecord || c.Action != Deleted {
+			continue
+		}
+		if before, _, _ := c.versions(); edit.Text(before, "metadata", "labels", "status") == "superseded" {
+			superseded[c.ID] = release
+		} else {
+			removals[release] = append(removals[release], c.At)
+		}
+	}
+	return slices.DeleteFunc(all, func(c Change) bool {
+		release, isSuperseded := superseded[c.ID]
+		return isSuperseded && !slices.ContainsFunc(removals[release], func(at time.Time) bool { return at.Sub(c.At).Abs() < maxDelay })
+	})
+}
+
 func (c Change) onlyScalesTo(replicas any) bool {
 	_, after, _ := c.versions()
 	changesMore := slices.ContainsFunc(c.paths, func(p fielddiff.Path) bool { return p.String() != "spec.replicas" })

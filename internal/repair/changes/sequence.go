@@ -64,7 +64,7 @@ func SortByTime(all []Change) {
 // Arrange fits the approximate times between the exact ones, sets the groups, and removes what is no user's
 // change. all is oldest first.
 func Arrange(all []Change) []Change {
-	all = withoutAutoscaling(all)
+	all = withoutPruning(withoutAutoscaling(all))
 	var bound time.Time
 	for i, c := range slices.Backward(all) {
 		if c.exact {

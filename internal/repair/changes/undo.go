@@ -131,6 +131,8 @@ func (r *reverter) undoEdit(c Change, before, after map[string]any) {
 		ok := false
 		if f.Fits(r.body) && !r.isChangedLater(f.Path) {
 			r.body, ok = f.Set(r.body)
+		} else if isRules(c.Object, f) {
+			r.body, ok = mergeRules(r.body, f)
 		}
 		if !ok && !f.IsDone(r.body) {
 			blocked = append(blocked, f)
