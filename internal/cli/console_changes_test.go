@@ -1,6 +1,10 @@
 package cli
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/cli/exit"
+)
 
 func TestIntegrationConsoleChanges(t *testing.T) {
 	t.Parallel()
@@ -20,9 +24,17 @@ func TestIntegrationConsoleChanges(t *testing.T) {
 	c.visit("changes?kind=Secret&namespace=shop")
 	p.WaitFor("form#undo")
 	p.want("#changes", "changed Secret shop/db", "!Deployment shop/web", "!group:")
+	p.want("#coverage", " UTC to ")
+	listed := s.listChanges("-n shop").Changes
+	s.kubectl(`patch secret db -n shop -p {"stringData":{"password":"mandarin"}}`)
+	p.Click("#choose-" + listed[2].ID)
+	p.Click("#undo button")
+	p.WaitFor("#refused")
+	p.want("#main", "Secret shop/db, change", "data.password: changed (secret)", "Keep the later edit", "!cut out", "!--conflict", "!mandarin")
+	s.wantOutput(exit.OK, "undo --yes --restart=false "+s.newestChange("secret/db"))
 	c.visit("changes")
 	p.WaitFor("form#undo")
-	for _, change := range s.listChanges("-n shop").Changes[1:3] {
+	for _, change := range listed[1:3] {
 		p.Click("#choose-" + change.ID)
 	}
 	p.Click("#undo button")

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -63,4 +64,33 @@ func TestIntegrationUndoRewind(t *testing.T) {
 	api.wantField(shopDeployment, shopImage, "web:1.4")
 	api.wantField("/api/v1/namespaces/shop/configmaps/later", "data a", "b")
 	api.wantField(shopService, "metadata name", "web")
+}
+
+// TestIntegrationRewoundChangesAreNotListed recovers to a point between two edits.
+func TestIntegrationRewoundChangesAreNotListed(t *testing.T) {
+	s := newShippingFixture(newVaultFixture(t))
+	const key = "/registry/configmaps/shop/settings"
+	write := func(replaces int64, mode string) int64 {
+		value := `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"namespace":"shop","name":"settings","uid":"1"},"data":{"mode":"` + mode + `"}}`
+		r, err := s.client.Txn(t.Context()).If(clientv3.Compare(clientv3.ModRevision(key), "=", replaces)).Then(clientv3.OpPut(key, value)).Commit()
+		check(t, err)
+		s.waitCurrent()
+		return r.Header.Revision
+	}
+	s.run(0)
+	s.waitIdle()
+	kept := write(write(0, "first"), "kept")
+	write(kept, "rewound")
+	s.must(exit.OK, "cluster", "changes", "-n", "shop").wantStdout(t, "kept → rewound")
+	s.kill(0)
+	s.must(exit.OK, "recover", "--revision", fmt.Sprint(kept), "--accept-loss", "unknown")
+	s.run(0)
+	s.waitIdle()
+	s.eventually(func() error {
+		out := s.must(exit.OK, "cluster", "changes", "-n", "shop").out
+		if !strings.Contains(out, "first → kept") || strings.Contains(out, "rewound") {
+			return fmt.Errorf("want only the edit that was kept:\n%s", out)
+		}
+		return nil
+	})
 }

@@ -119,7 +119,7 @@ func fieldLines(ui *console.UI, fields []changes.Field) (lines []string) {
 // showCoverage says what the list of the objects' changes is based on, and what it lacks.
 func showCoverage(ui *console.UI, l history.List) {
 	for _, s := range l.Sources {
-		ui.Linef("%s", s.Text())
+		ui.Linef("%s", s.TextIn(time.Local))
 	}
 	if len(l.Changes) == 0 && len(l.Sources) > 0 {
 		ui.Linef("No change to an object was found there.")

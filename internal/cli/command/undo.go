@@ -219,12 +219,12 @@ func (o *undoOptions) preview(ctx context.Context, ui *console.UI, fleet *rpc.Fl
 	case o.dryRun && ui.IsJSON():
 		return p, ui.JSON("Undo", p)
 	case o.dryRun:
-		showConflicts(ui, ui.Out, p, o.conflict)
+		showConflicts(ctx, ui, ui.Out, p, o.conflict)
 		showUndoPreview(ui, ui.Out, p)
 		return p, nil
 	}
 	canAsk := ui.Interactive() && !o.approval.Preapproved()
-	if showConflicts(ui, ui.Err, p, o.conflict); len(p.Conflicts) > 0 && o.conflict == "" {
+	if showConflicts(ctx, ui, ui.Err, p, o.conflict); len(p.Conflicts) > 0 && o.conflict == "" {
 		if r.Overwrite, err = askAboutConflicts(ctx, ui, canAsk); err == nil && r.Overwrite {
 			p, err = undo.DryRun(ctx, fleet, r)
 		}
@@ -241,7 +241,7 @@ func askAboutConflicts(ctx context.Context, ui *console.UI, canAsk bool) (overwr
 		answer, err = ui.Ask(ctx, i18n.Textf("Type skip to keep the later edits, or replace to overwrite them: "))
 	}
 	if overwrite = console.Confirms(answer, "replace"); err == nil && !overwrite && !console.Confirms(answer, "skip") {
-		err = i18n.WithHint(console.ErrDeclined, "to keep the later edits, add --conflict skip; to overwrite them, add --conflict replace")
+		err = i18n.WithHint(console.ErrDeclined, "%s", conflictChoice(ctx))
 	}
 	return overwrite, err
 }

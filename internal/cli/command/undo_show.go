@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -9,10 +10,19 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
+	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/workflow/undo"
 )
 
-func showConflicts(ui *console.UI, w io.Writer, p undo.Preview, decision string) {
+// conflictChoice says how to decide the conflicts: with a flag, or in the web console's form.
+func conflictChoice(ctx context.Context) i18n.Text {
+	if jobs.PromptOf(ctx) != nil {
+		return i18n.Textf("Go back to the list of changes, and select “%s” or “%s”.", i18n.Textf("Keep the later edit"), i18n.Textf("Overwrite the later edit"))
+	}
+	return i18n.Textf("Choose whether the later edits stay (--conflict skip) or are overwritten (--conflict replace).")
+}
+
+func showConflicts(ctx context.Context, ui *console.UI, w io.Writer, p undo.Preview, decision string) {
 	if len(p.Conflicts) == 0 {
 		return
 	}
@@ -27,7 +37,7 @@ func showConflicts(ui *console.UI, w io.Writer, p undo.Preview, decision string)
 	case recreate.Replace:
 		fmt.Fprintln(w, "  "+ui.Sprintf("The later edits are overwritten."))
 	default:
-		fmt.Fprintln(w, "  "+ui.Sprintf("Choose whether the later edits stay (--conflict skip) or are overwritten (--conflict replace)."))
+		fmt.Fprintln(w, "  "+conflictChoice(ctx).In(ui.Language()))
 	}
 	fmt.Fprintln(w)
 }

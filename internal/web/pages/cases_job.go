@@ -3,6 +3,7 @@ package pages
 import (
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -27,11 +28,16 @@ type jobPage struct {
 // Output returns what the command has printed. A plan that waits is not redacted, because that would
 // hide the names of its Secrets. At any other time, the output can have errors that quote credentials.
 func (p jobPage) Output() string {
-	text := p.Job.Output()
-	if p.Job.State().Waiting() {
+	text, state := p.Job.Output(), p.Job.State()
+	if state.Waiting() {
 		return text
 	}
-	return string(redact.Secrets([]byte(text)))
+	// An undo that stops before its plan has printed the same preview, with its conflicts, and then an error.
+	preview, _, hasError := strings.Cut(text, "\nsalvor: ")
+	if isStoppedUndo := p.Job.Args[0] == "undo" && hasError && !state.Approved; !isStoppedUndo {
+		preview = ""
+	}
+	return preview + string(redact.Secrets([]byte(text[len(preview):])))
 }
 
 func (s *casesSection) startJob(r *page.Request) (page.Response, error) {

@@ -91,8 +91,16 @@ func (p changesPage) load(ctx context.Context, w *workflow.Workflow) (history.Li
 	return history.Read(ctx, fleet, q)
 }
 
+// Sources say what was read. Like all times in the console, theirs are in UTC.
+func (p changesPage) Sources() (all []i18n.Text) {
+	for _, s := range p.List.Value.Sources {
+		all = append(all, s.TextIn(time.UTC))
+	}
+	return all
+}
+
 // Warnings say what the list may lack.
-func (p changesPage) Warnings() []i18n.Text { return p.List.Value.Warnings(p.List.At) }
+func (p changesPage) Warnings() []i18n.Text { return p.List.Value.Warnings(p.List.At.UTC()) }
 
 // StartsGroup reports whether a row is the first of its group.
 func (p changesPage) StartsGroup(i int) bool {

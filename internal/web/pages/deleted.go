@@ -23,11 +23,10 @@ type deletedSection struct {
 	excerpts                   *page.Cache[undelete.Excerpt]
 	// A namespace is inspected less often, because its dry run has a request for each object in it.
 	objects, namespaces *page.Cache[undelete.Inspection]
-	// A list of changes may have to download a backup.
 }
 
 // Deleted returns the list of the deleted objects in etcd's history or in a backup, with a comparison and a dry
-// run for each. It also lists all changes to objects, for an undo.
+// run for each.
 func Deleted(loader *page.Loader) page.Section {
 	s := deletedSection{
 		backups:    page.NewCache[[]backup.Candidate](loader, page.CacheLimits{Interval: time.Minute, Entries: 16, Loads: 4}),

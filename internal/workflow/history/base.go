@@ -22,6 +22,8 @@ type base struct {
 	vault   *backup.Vault
 	backup  backup.Candidate
 	scratch string
+	// successor is set if the stretch's timeline has ended.
+	successor recovered
 	// indexed and db are both unset until the first value is needed.
 	indexed *backup.Indexed
 	db      *datadir.Lookup

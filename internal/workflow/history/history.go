@@ -71,15 +71,16 @@ type Source struct {
 	To   time.Time `json:"to,omitzero"`
 }
 
-// Text says what was read.
-func (s Source) Text() i18n.Text {
-	format := func(t time.Time) string {
-		if t.IsZero() {
-			return "?"
-		}
-		return t.Local().Format(time.DateTime)
+func formatTime(t time.Time, zone *time.Location) string {
+	if t.IsZero() {
+		return "?"
 	}
-	switch from, to := format(s.From), format(s.To); s.Kind {
+	return t.In(zone).Format(time.DateTime + " MST")
+}
+
+// TextIn says what was read, with the times in a zone.
+func (s Source) TextIn(zone *time.Location) i18n.Text {
+	switch from, to := formatTime(s.From, zone), formatTime(s.To, zone); s.Kind {
 	case ShippedLog:
 		return i18n.Textf("Read the shipped log from %s to %s.", from, to)
 	case WAL:
@@ -189,7 +190,7 @@ func (r *reading) noteRanges() {
 // Warnings returns the gaps and the notes.
 func (l List) Warnings(now time.Time) []i18n.Text { return append(l.Gaps(now), l.Notes...) }
 
-// Gaps describes the parts of the requested period that no source covers.
+// Gaps describes the parts of the requested period that no source covers, with the times in the zone of now.
 func (l List) Gaps(now time.Time) (gaps []i18n.Text) {
 	const tolerance = 30 * time.Second
 	sources := slices.DeleteFunc(slices.Clone(l.Sources), func(s Source) bool { return s.From.IsZero() })
@@ -200,7 +201,7 @@ func (l List) Gaps(now time.Time) (gaps []i18n.Text) {
 	covered := l.Since
 	for _, s := range append(sources, Source{From: now}) {
 		if s.From.Sub(covered) > tolerance {
-			gaps = append(gaps, i18n.Textf("the changes to objects from %s to %s are unknown", covered.Local().Format(time.DateTime), s.From.Local().Format(time.DateTime)))
+			gaps = append(gaps, i18n.Textf("the changes to objects from %s to %s are unknown", formatTime(covered, now.Location()), formatTime(s.From, now.Location())))
 		}
 		if s.To.After(covered) {
 			covered = s.To

@@ -49,11 +49,19 @@ func (r *reading) openLog(ctx context.Context, cfg cluster.Config) (_ *shippedLo
 
 func (r *reading) readLog(ctx context.Context, log *shippedLog, q Query, hostKeys func() kube.Encryption) {
 	all := log.Stretches(q.Since)
+	if len(all) == 0 {
+		return
+	}
+	recovery := lastRecovery(log, all, q.Scratch)
+	defer recovery.base.close()
 	for i, s := range all {
 		if i > 0 && s.Timeline != all[i-1].Timeline {
-			r.note("the cluster was recovered at about %s, which may have taken away earlier changes", s.From.Local().Format(time.DateTime))
+			r.note("the cluster was recovered at about %s, which may have taken away earlier changes", formatTime(s.From, time.UTC))
 		}
 		b := &base{vault: log.vault, backup: s.Base, scratch: q.Scratch}
+		if s.Timeline != all[len(all)-1].Timeline {
+			b.successor = recovery
+		}
 		first := len(r.changes)
 		end, err := r.readStretch(ctx, s, b, q, hostKeys)
 		r.distrust(first, s.Base.UntrustedSigner())
@@ -93,7 +101,7 @@ func (r *reading) readStretch(ctx context.Context, s pitr.Stretch, b *base, q Qu
 		if end = c.At; len(tracker.Ranges) > ranges {
 			r.noteRanges()
 		}
-		if tookEffect {
+		if tookEffect && !b.successor.lacks(ctx, w) {
 			r.add(changes.Interpret(w, decrypt, q.describes))
 		}
 		return nil
