@@ -32,7 +32,7 @@ func TestIntegrationUndeleteWorks(t *testing.T) {
 	}
 }
 
-func undeleteHelmRelease(t *testing.T, s apiFixture) {
+func helmProgram(t *testing.T) string {
 	builder, err := build.New(tell.New(io.Discard))
 	check(t, err)
 	helm, err := builder.Helm(t.Context())
@@ -40,7 +40,11 @@ func undeleteHelmRelease(t *testing.T, s apiFixture) {
 		t.Skip(build.ErrNoMicromamba)
 	}
 	check(t, err)
-	helm += " -n shop "
+	return helm
+}
+
+func undeleteHelmRelease(t *testing.T, s apiFixture) {
+	helm := helmProgram(t) + " -n shop "
 	s.shell(`mkdir -p chart/templates
 echo '{apiVersion: v2, name: shop, version: 1.0.0}' >chart/Chart.yaml
 printf 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata: {mode: "{{.Values.mode}}"}' >chart/templates/a.yaml
