@@ -117,6 +117,11 @@ func (s apiFixture) undoKeepsADisk() {
 	}
 	s.wantOutput(exit.Stopped, "undo --yes "+id, "DELETES the disk of PersistentVolume disk")
 	s.wantField(volume, "spec persistentVolumeReclaimPolicy", "Retain")
+
+	s.wantOutput(exit.Findings, "undo --yes "+id+" "+s.newestChange("pvc/disk"), "recreate PersistentVolumeClaim shop/disk", "must wait for", "!DELETES")
+	s.waitForField(volume, "status phase", "Bound")
+	s.wantOutput(exit.OK, "undo --yes "+id)
+	s.wantField(volume, "spec persistentVolumeReclaimPolicy", "Delete")
 }
 
 // approveAfter undoes a change at a terminal, and does something while the prompt waits.

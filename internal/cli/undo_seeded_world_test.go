@@ -81,7 +81,7 @@ func (c *busyCluster) settle() (seen seenCluster) {
 		if busy == "" && reflect.DeepEqual(previous, seen) {
 			break
 		}
-		if last {
+		if hasLostItsDisk := strings.Contains(busy, "status.phase:Lost"); last || hasLostItsDisk {
 			c.Fatalf("the cluster does not settle: %s\n%s", busy, strings.Join(c.story, "\n"))
 		}
 	}

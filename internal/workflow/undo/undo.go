@@ -117,6 +117,7 @@ func DryRun(ctx context.Context, fleet *rpc.Fleet, r Request) (Preview, error) {
 	if err != nil {
 		return p.Preview, err
 	}
+	p.leaveAwaitedVolumes()
 	return p.tryWithRestarts(ctx)
 }
 
@@ -184,6 +185,25 @@ func (p *planner) revert(history []changes.Change, live map[string]any) error {
 		p.targets = append(p.targets, target{ref, live, reverted.Body, reverted.Fields})
 	}
 	return nil
+}
+
+// leaveAwaitedVolumes skips the changes to a volume whose PVC is recreated. It must keep Retain until it is bound
+// again, or its disk would be erased before the PVC gets it back.
+func (p *planner) leaveAwaitedVolumes() {
+	awaited := map[worklist.Need]worklist.Ref{}
+	for _, t := range p.targets {
+		if volume, isBound := worklist.VolumeOf(t.Ref, t.wanted); isBound && t.live == nil {
+			awaited[volume.ID()] = t.Ref
+		}
+	}
+	p.targets = slices.DeleteFunc(p.targets, func(t target) bool {
+		claim, isAwaited := awaited[t.ID()]
+		if !isAwaited || t.live == nil {
+			return false
+		}
+		p.skip(t.Ref, i18n.Textf("it must wait for %s: undo this change again when that is bound", claim.String()))
+		return true
+	})
 }
 
 // Plan builds the plan, which has only the hashes of the objects. It adds the objects to staged, which Stage must
