@@ -96,6 +96,9 @@ func (s logRange) between(since, until time.Time) raftlog.Span {
 	return raftlog.Span{First: max(s.First, some[0].First-1), Last: some.Furthest().Last}
 }
 
+// maxGuards limits memory use.
+const maxGuards = 200_000
+
 // visitSpan visits the writes in a span of entries. Each gets the time of the first mark that covers it.
 func (l *Log) visitSpan(ctx context.Context, s logRange, span raftlog.Span, visit func(Change)) error {
 	opener, err := l.vault.LogDecrypter()
@@ -103,7 +106,7 @@ func (l *Log) visitSpan(ctx context.Context, s logRange, span raftlog.Span, visi
 		return err
 	}
 	var revisionBefore int64
-	seen := guards{}
+	guards := walstream.Guards{Limit: maxGuards}
 	return s.Read(ctx, opener, span, func(h raftlog.Header, entries []raftlog.Entry) error {
 		marks := h.Marks
 		for _, e := range entries {
@@ -111,7 +114,7 @@ func (l *Log) visitSpan(ctx context.Context, s logRange, span raftlog.Span, visi
 				revisionBefore, marks = marks[0].Revision, marks[1:]
 			}
 			for _, w := range walstream.Entry(e).Writes() {
-				if seen.allow(w) {
+				if guards.Admit(w) {
 					visit(Change{w, e.Index, marks[0].At, revisionBefore})
 				}
 			}
@@ -119,30 +122,4 @@ func (l *Log) visitSpan(ctx context.Context, s logRange, span raftlog.Span, visi
 		revisionBefore = h.End().Revision
 		return nil
 	})
-}
-
-// guards holds, for each key, the expected revision in the last conditional write.
-type guards map[string]guard
-
-type guard struct {
-	revision int64
-	exists   bool
-}
-
-// maxGuards limits memory use. Conflicting writes are close together, so old guards can be dropped.
-const maxGuards = 200_000
-
-// allow reports whether a write can have succeeded. If two writes expect the same revision of a key,
-// or both expect it to be missing, the second one failed.
-func (g guards) allow(w walstream.Write) bool {
-	last := g[string(w.Key)]
-	revisionReused, alreadyCreated := w.Guard > 0 && w.Guard <= last.revision, w.Guard == 0 && last.exists
-	if revisionReused || alreadyCreated {
-		return false
-	}
-	if len(g) == maxGuards || len(w.End) > 0 {
-		clear(g)
-	}
-	g[string(w.Key)] = guard{max(last.revision, w.Guard), !w.Delete}
-	return true
 }

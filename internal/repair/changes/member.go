@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -13,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/kube/typed"
+	"github.com/salvor-project/salvor/internal/repair/deletions"
 )
 
 // Reach is how far back a member's records go.
@@ -112,11 +111,11 @@ func (r *memberReader) readWAL(ctx context.Context, dir string, applied walstrea
 
 func (r *memberReader) addRequests(tracker *Tracker, requests []walstream.Write) error {
 	for _, request := range requests {
-		r.advance(string(request.Key), request.Value)
+		r.advance(string(request.Key), request.Value, request.Guard == 0)
 		r.revision = max(r.revision, request.Guard)
-		ranges := len(tracker.Ranges)
+		ranges := tracker.Ranges
 		w, tookEffect, err := tracker.Add(request, r.now)
-		if len(tracker.Ranges) > ranges && !r.now.Before(r.since) {
+		if tracker.Ranges > ranges && !r.now.Before(r.since) {
 			r.reach.Ranges++
 		}
 		if tookEffect {
@@ -150,15 +149,15 @@ func (r *memberReader) prior(ctx context.Context, w walstream.Write) (Prior, err
 
 func (r *memberReader) readHistory(ctx context.Context) error {
 	_, err := r.client.History(ctx, 1, func(c etcd.Change) error {
-		r.advance(c.Key, c.Value)
+		r.advance(c.Key, c.Value, c.Created == c.Modified)
 		if !r.scope.Has(c.Key) || isDerived(c.Key, c.Value) {
 			return nil
 		}
 		w := Write{Key: c.Key, After: c.Value, At: r.now}
 		if c.Deleted || c.Created != c.Modified {
-			before, found, err := r.client.At(ctx, c.Key, c.Revision-1)
+			before, found, err := deletions.Previous(ctx, r.client, c.Key, c.Revision)
 			if !found {
-				return ignoreCompacted(err)
+				return err
 			}
 			w.Before, w.Replaces = before.Value, before.Modified
 		}
@@ -167,21 +166,11 @@ func (r *memberReader) readHistory(ctx context.Context) error {
 	return err
 }
 
-func ignoreCompacted(err error) error {
-	if errors.Is(err, etcd.ErrCompacted) {
-		return nil
-	}
-	return err
-}
-
-// advance sets the clock by a value, because etcd stores no times. The control plane renews its leases every
-// few seconds.
-func (r *memberReader) advance(key string, value []byte) {
-	var at time.Time
-	if strings.HasPrefix(key, kube.Root+"leases/kube-system/") {
-		lease, _ := typed.ReadLease(value) // an unreadable value has no time
-		at = lease.Renewed
-	} else if isTracked(key) && !isDerived(key, value) {
+// advance sets the clock by a value, because etcd stores no times. The clock is a lower bound, so the time that an
+// object claims counts too.
+func (r *memberReader) advance(key string, value []byte, creates bool) {
+	at, _ := deletions.WriteTime(key, value, creates)
+	if isTracked(key) && !isDerived(key, value) {
 		o, _ := kube.Decode(key, value)
 		at = o.Written
 	}

@@ -102,19 +102,11 @@ func Find(all []Change, id string) (found []Change) {
 
 // SetUsers names the user of each change for which the audit logs leave no doubt.
 func SetUsers(all []Change, requests []deletions.Request) {
-	type target struct{ group, resource, namespace, name string }
-	byTarget := map[target][]deletions.Request{}
-	for _, q := range requests {
-		if q.Resource == "namespaces" {
-			q.Namespace = ""
-		}
-		t := target{q.Group, q.Resource, q.Namespace, q.Name}
-		byTarget[t] = append(byTarget[t], q)
-	}
+	requestsFor := deletions.ByTarget(requests)
 	for i, c := range all {
 		o, users := c.Object, map[string]bool{}
-		for _, q := range slices.Concat(byTarget[target{o.Group, o.Resource, o.Namespace, o.Name}], byTarget[target{o.Group, o.Resource, o.Namespace, ""}]) {
-			if c.mayBe(q) {
+		for _, q := range requestsFor(deletions.Target{Group: o.Group, Resource: o.Resource, Namespace: o.Namespace, Name: o.Name}) {
+			if c.mayBe(*q) {
 				users[q.User], all[i].User = true, q.User
 			}
 		}

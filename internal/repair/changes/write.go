@@ -4,6 +4,7 @@ package changes
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 	"time"
 
@@ -50,19 +51,18 @@ func (s Scope) Has(key string) bool {
 // Tracker follows a raft log, which has requests instead of results. It keeps the last value of each object
 // that users may change.
 type Tracker struct {
-	// Ranges are the deletions of key ranges, which bypass the API server.
-	Ranges []walstream.Write
+	// Ranges counts the deletions of key ranges, which bypass the API server.
+	Ranges int
 
-	scope Scope
-	prior func(walstream.Write) (Prior, error)
-	keys  map[string]tracked
+	scope  Scope
+	prior  func(walstream.Write) (Prior, error)
+	guards walstream.Guards
+	keys   map[string]tracked
 }
 
 type tracked struct {
-	value []byte
-	// guard is the highest revision that a write has replaced.
-	guard           int64
-	exists, derived bool
+	value   []byte
+	derived bool
 }
 
 // NewTracker returns a Tracker that calls prior for the first write to each key in a scope.
@@ -80,49 +80,30 @@ func (t *Tracker) Add(w walstream.Write, at time.Time) (Write, bool, error) {
 	if !t.scope.Has(key) {
 		return Write{}, false, nil
 	}
-	last, seen := t.keys[key]
-	if isDerived(key, w.Value) || last.derived && w.Delete {
-		t.keys[key] = tracked{guard: max(last.guard, w.Guard), exists: !w.Delete, derived: true}
-		return Write{}, false, nil
-	}
-	switch {
-	case seen && !last.admits(w):
-		return Write{}, false, nil
-	case !seen && !slices.ContainsFunc(t.Ranges, func(r walstream.Write) bool { return r.Covers(key) }):
+	last, next := t.keys[key], tracked{}
+	next.derived = isDerived(key, w.Value) || last.derived && w.Delete
+	if !next.derived && !t.guards.Knows(key) {
 		p, err := t.prior(w)
 		if err != nil || p.Rejects {
 			return Write{}, false, err
 		}
 		last.value = p.Value
 	}
-	next := tracked{guard: max(last.guard, w.Guard), exists: !w.Delete}
-	if !w.Delete {
+	if !t.guards.Admit(w) {
+		return Write{}, false, nil
+	}
+	if !next.derived {
 		next.value = bytes.Clone(w.Value)
 	}
 	t.keys[key] = next
-	return Write{Key: key, Before: last.value, After: next.value, Replaces: w.Guard, At: at}, true, nil
-}
-
-// admits reports whether a write's condition held. A stale one names a revision that was replaced before.
-func (k tracked) admits(w walstream.Write) bool {
-	switch {
-	case w.Guard == 0:
-		return !k.exists
-	case w.Guard > 0:
-		return k.exists && w.Guard > k.guard
-	}
-	return k.exists || !w.Delete
+	return Write{Key: key, Before: last.value, After: next.value, Replaces: w.Guard, At: at}, !next.derived, nil
 }
 
 func (t *Tracker) deleteRange(w walstream.Write) {
-	if !bytes.HasPrefix(w.Key, []byte(kube.Root)) && !w.Covers(kube.Root) {
-		return
-	}
-	t.Ranges = append(t.Ranges, w)
-	for key, k := range t.keys {
-		if w.Covers(key) {
-			t.keys[key] = tracked{guard: k.guard}
-		}
+	if bytes.HasPrefix(w.Key, []byte(kube.Root)) || w.Covers(kube.Root) {
+		t.Ranges++
+		t.guards.Admit(w)
+		maps.DeleteFunc(t.keys, func(key string, _ tracked) bool { return w.Covers(key) })
 	}
 }
 

@@ -40,6 +40,24 @@ type Requests struct {
 	List []Request `json:"list,omitempty"`
 }
 
+// Target is an object that a request is about, or without a name its collection.
+type Target struct{ Group, Resource, Namespace, Name string }
+
+// ByTarget returns a function that finds the requests for an object, followed by those for its collection.
+func ByTarget(requests []Request) func(Target) []*Request {
+	index := map[Target][]*Request{}
+	for i, q := range requests {
+		if q.Resource == "namespaces" { // the log has a namespace as its own namespace
+			q.Namespace = ""
+		}
+		t := Target{q.Group, q.Resource, q.Namespace, q.Name}
+		index[t] = append(index[t], &requests[i])
+	}
+	return func(t Target) []*Request {
+		return slices.Concat(index[t], index[Target{t.Group, t.Resource, t.Namespace, ""}])
+	}
+}
+
 // auditTail is how many bytes are read from the end of the log, which covers a few minutes on a busy
 // API server. maxRequests limits the size of the result.
 const (

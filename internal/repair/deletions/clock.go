@@ -90,34 +90,28 @@ const enoughMarks = 20
 
 // recordWriteTime records the time of a write, if its value contains one.
 func (p *Page) recordWriteTime(x etcd.Change) {
-	add := func(marks *[]Mark, at time.Time) {
-		if !at.IsZero() {
-			*marks = append(*marks, Mark{x.Revision, at.UTC()})
-		}
-	}
+	at, isLease := WriteTime(x.Key, x.Value, x.Created == x.Modified)
 	switch {
-	case strings.HasPrefix(x.Key, kube.Root+"leases/kube-system/"):
-		add(&p.Leases, renewedAt(x))
-	case strings.HasPrefix(x.Key, kube.Root+"events/") && len(p.Leases) <= enoughMarks:
-		add(&p.Events, createdAt(x))
+	case at.IsZero():
+	case isLease:
+		p.Leases = append(p.Leases, Mark{x.Revision, at})
+	case len(p.Leases) <= enoughMarks:
+		p.Events = append(p.Events, Mark{x.Revision, at})
 	}
 }
 
-func renewedAt(x etcd.Change) time.Time {
-	l, err := typed.ReadLease(x.Value)
-	if err != nil {
-		return time.Time{}
+// WriteTime returns the time of a write that renews a lease in kube-system or creates an event. It is zero for any
+// other write, and for an unreadable value.
+func WriteTime(key string, value []byte, creates bool) (at time.Time, isLease bool) {
+	switch {
+	case strings.HasPrefix(key, kube.Root+"leases/kube-system/"):
+		lease, _ := typed.ReadLease(value)
+		return lease.Renewed, true
+	case creates && strings.HasPrefix(key, kube.Root+"events/"):
+		event, _ := kube.Decode(key, value)
+		return event.Created, false
 	}
-	return l.Renewed
-}
-
-// createdAt returns the object's creation time if x is the write that created it, and zero otherwise.
-func createdAt(x etcd.Change) time.Time {
-	o, err := kube.Decode(x.Key, x.Value)
-	if err != nil || x.Created != x.Modified {
-		return time.Time{}
-	}
-	return o.Created
+	return time.Time{}, false
 }
 
 // monotonic sorts marks by revision and drops those whose time goes backwards. That happens because

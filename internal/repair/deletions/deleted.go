@@ -3,7 +3,6 @@ package deletions
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
@@ -72,7 +71,7 @@ func Read(ctx context.Context, cfg cluster.Config, member string, since int64) (
 			p.recordWriteTime(change)
 			return nil
 		}
-		if !strings.HasPrefix(change.Key, kube.Root) || isEphemeral(change.Key) {
+		if !strings.HasPrefix(change.Key, kube.Root) || kube.IsRoutine(change.Key) {
 			return nil
 		}
 		d, err := lastState(ctx, c, change)
@@ -95,23 +94,24 @@ func dial(ctx context.Context, cfg cluster.Config, member string) (*etcd.Client,
 	return etcd.DialMember(ctx, m, cfg.ForHost(m.Host).Client)
 }
 
-// isEphemeral reports whether a key belongs to something that is routinely created and deleted.
-func isEphemeral(key string) bool {
-	resource, _, found := strings.Cut(strings.TrimPrefix(key, kube.Root), "/")
-	return found && slices.Contains([]string{"events", "leases", "masterleases", "peerserverleases", "ranges"}, resource)
+// Previous returns the version of a key that a revision replaced. It returns false if there was none, or if that
+// has been compacted.
+func Previous(ctx context.Context, c *etcd.Client, key string, revision int64) (etcd.Change, bool, error) {
+	x, found, err := c.At(ctx, key, revision-1)
+	if errors.Is(err, etcd.ErrCompacted) {
+		err = nil
+	}
+	return x, found, err
 }
 
 // lastState returns a deleted object as it was before its deletion began. From then on its
 // finalizers are removed one by one, and a namespace's phase changes.
 func lastState(ctx context.Context, c *etcd.Client, deletion etcd.Change) (Deleted, error) {
 	d := Deleted{Key: deletion.Key, Revision: deletion.Revision}
-	for rev := d.Revision - 1; ; rev = d.Modified - 1 {
-		x, found, err := c.At(ctx, d.Key, rev)
-		if err != nil && !errors.Is(err, etcd.ErrCompacted) {
-			return d, err
-		}
+	for revision := d.Revision; ; revision = d.Modified {
+		x, found, err := Previous(ctx, c, d.Key, revision)
 		if !found {
-			return d, nil
+			return d, err
 		}
 		d.Value, d.Created, d.Modified = x.Value, x.Created, x.Modified
 		if d.Modified == d.Created || !isTerminating(d) {

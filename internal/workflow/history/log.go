@@ -93,12 +93,12 @@ func (r *reading) readStretch(ctx context.Context, s pitr.Stretch, b *base, q Qu
 	var hasObjects, hasRoot bool
 	err := s.Each(ctx, func(c pitr.Change) error {
 		hasObjects, hasRoot = hasObjects || kube.IsObjectKey(c.Key), hasRoot || bytes.HasPrefix(c.Key, []byte(kube.Root))
-		ranges := len(tracker.Ranges)
+		ranges := tracker.Ranges
 		w, tookEffect, err := tracker.Add(c.Write, c.At.UTC())
 		if err != nil || c.At.Before(q.Since) {
 			return err
 		}
-		if end = c.At; len(tracker.Ranges) > ranges {
+		if end = c.At; tracker.Ranges > ranges {
 			r.noteRanges()
 		}
 		if tookEffect && !b.successor.lacks(ctx, w) {

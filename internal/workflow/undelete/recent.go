@@ -112,20 +112,13 @@ func decodeDeleted(d deletions.Deleted, keys func() kube.Encryption) (Decoded, b
 // attribute finds the request that deleted each object: the last one for its name or its whole
 // collection before it disappeared.
 func (r *Recent) attribute(requests []deletions.Request) {
-	type target struct{ group, resource, namespace, name string }
-	byTarget := map[target][]*deletions.Request{}
-	for i, q := range requests {
-		t := target{q.Group, q.Resource, q.Namespace, q.Name}
-		byTarget[t] = append(byTarget[t], &requests[i])
-	}
+	requestsFor := deletions.ByTarget(requests)
 	for i := range r.Deleted {
 		d := &r.Deleted[i]
-		for _, name := range []string{d.Name, ""} {
-			for _, q := range byTarget[target{d.Group, d.Resource, d.Namespace, name}] {
-				late := !d.When.Before.IsZero() && q.At.After(d.When.Before.Add(time.Second))
-				if !late && (d.By == nil || q.At.After(d.By.At)) {
-					d.By = q
-				}
+		for _, q := range requestsFor(deletions.Target{Group: d.Group, Resource: d.Resource, Namespace: d.Namespace, Name: d.Name}) {
+			late := !d.When.Before.IsZero() && q.At.After(d.When.Before.Add(time.Second))
+			if !late && (d.By == nil || q.At.After(d.By.At)) {
+				d.By = q
 			}
 		}
 	}

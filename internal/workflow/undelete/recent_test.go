@@ -7,6 +7,15 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/deletions"
 )
 
+func TestDeletionOfANamespaceHasItsRequest(t *testing.T) {
+	r := Recent{Deleted: make([]Deleted, 1)}
+	d := &r.Deleted[0]
+	d.Resource, d.Name = "namespaces", "shop"
+	if r.attribute([]deletions.Request{{Resource: "namespaces", Namespace: "shop", Name: "shop"}}); d.By == nil {
+		t.Error("the request was not found")
+	}
+}
+
 func TestDeletionHasItsLastRequest(t *testing.T) {
 	requests := []deletions.Request{
 		{Name: "named", At: time.Unix(30, 0)},
