@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -106,7 +105,7 @@ func (e Edit) Apply(o Object) (changed bool, conflicts []string) {
 			set(o, f.Path, normalize(f.To))
 			changed = true
 		default:
-			conflicts = append(conflicts, strings.Join(f.Path, "."))
+			conflicts = append(conflicts, f.name())
 		}
 	}
 	return changed, conflicts

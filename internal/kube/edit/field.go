@@ -4,7 +4,8 @@ import (
 	"encoding/json"
 	"reflect"
 	"slices"
-	"strings"
+
+	"github.com/salvor-project/salvor/internal/kube/fielddiff"
 )
 
 // Field is a change to one value of an object.
@@ -40,10 +41,12 @@ func ReverseFields(all []Field) []Field {
 // String returns the field's line in a diff.
 func (f Field) String() string {
 	if f.Forced {
-		return strings.Join(f.Path, ".") + " → " + formatValue(f.To)
+		return f.name() + " → " + formatValue(f.To)
 	}
-	return strings.Join(f.Path, ".") + ": " + formatValue(f.From) + " → " + formatValue(f.To)
+	return f.name() + ": " + formatValue(f.From) + " → " + formatValue(f.To)
 }
+
+func (f Field) name() string { return fielddiff.ParsePath(f.Path...).String() }
 
 func formatValue(v any) string {
 	if v == nil {
@@ -68,12 +71,11 @@ func equalJSON(a, b any) bool { return reflect.DeepEqual(normalize(a), normalize
 
 // Get returns the value at path, or nil if there is none.
 func Get(v any, path ...string) any {
-	for _, step := range path {
-		list, _ := v.([]any)
-		m, _ := v.(Object)
-		v = m[step]
-		if i := entryIndex(list, step); i >= 0 {
-			v = list[i]
+	for _, element := range path {
+		if object, isObject := v.(Object); isObject { // a member's name may contain "="
+			v = object[element]
+		} else {
+			v = fielddiff.ParseStep(element).Get(v)
 		}
 	}
 	return v
@@ -97,40 +99,16 @@ func Map(v any, path ...string) Object {
 	return m
 }
 
-// entryIndex returns the index of the list entry that a path element such as "name=web" selects, or -1.
-func entryIndex(list []any, step string) int {
-	key, value, _ := strings.Cut(step, "=")
-	return slices.IndexFunc(list, func(e any) bool { return Get(e, key) == value })
-}
-
-// set sets the value at path in v and returns the result. A nil value removes it.
-func set(v any, path []string, to any) any {
-	switch {
-	case len(path) == 0:
-		return to
-	case v == nil && to == nil:
-		return nil
-	case strings.Contains(path[0], "="):
-		list, _ := v.([]any)
-		return setEntry(list, path, to)
+// set sets the value at a path in o. A nil value removes it. A missing list entry is added only as a whole.
+func set(o Object, elements []string, to any) {
+	path := fielddiff.ParsePath(elements...)
+	for depth, step := range slices.Backward(path) { // callers hold parts of o, so the innermost object is changed in place
+		if parent := Map(path[:depth].Get(o)); parent != nil && step.Key == "" {
+			changed, _ := fielddiff.Assignment(path[depth:], to).Set(parent)
+			if parent[step.Name] = changed[step.Name]; parent[step.Name] == nil {
+				delete(parent, step.Name)
+			}
+			return
+		}
 	}
-	m, ok := v.(Object)
-	if !ok {
-		m = Object{}
-	}
-	m[path[0]] = set(m[path[0]], path[1:], to)
-	if m[path[0]] == nil {
-		delete(m, path[0])
-	}
-	return m
-}
-
-// setEntry is set for a path that starts with a list entry. A missing entry is added only as a whole.
-func setEntry(list []any, path []string, to any) []any {
-	if i := entryIndex(list, path[0]); i >= 0 {
-		list[i] = set(list[i], path[1:], to)
-	} else if len(path) == 1 {
-		list = append(list, to)
-	}
-	return slices.DeleteFunc(list, func(e any) bool { return e == nil })
 }

@@ -3,18 +3,38 @@
 package fielddiff
 
 import (
-	"fmt"
 	"maps"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 )
 
 // Step selects a member of an object by Name or, if Key is set, the item of a list whose Key is Name.
 type Step struct{ Key, Name string }
 
+// position is the Key of a Step whose Name is the index of an item.
+const position = "#"
+
 // Path leads to a field.
 type Path []Step
+
+// ParsePath reads a path in the form that plans store. An element such as "name=web" selects the item whose name is web.
+func ParsePath(elements ...string) Path {
+	p := make(Path, len(elements))
+	for i, e := range elements {
+		p[i] = ParseStep(e)
+	}
+	return p
+}
+
+// ParseStep reads one element of a stored path.
+func ParseStep(element string) Step {
+	if key, name, isItem := strings.Cut(element, "="); isItem {
+		return Step{key, name}
+	}
+	return Step{Name: element}
+}
 
 // String returns the path for display, such as "spec.containers[web].image".
 func (p Path) String() string {
@@ -41,12 +61,13 @@ func (p Path) Overlaps(other Path) bool {
 // Get returns the field's value in v, or nil if there is none.
 func (p Path) Get(v any) any {
 	for _, s := range p {
-		v = s.get(v)
+		v = s.Get(v)
 	}
 	return v
 }
 
-func (s Step) get(v any) any {
+// Get returns the part of v that the step selects, or nil if there is none.
+func (s Step) Get(v any) any {
 	if s.Key == "" {
 		object, _ := v.(map[string]any)
 		return object[s.Name]
@@ -59,14 +80,22 @@ func (s Step) get(v any) any {
 }
 
 func (s Step) index(list []any) int {
-	return slices.IndexFunc(list, func(item any) bool { return nameOf(item, s.Key) == s.Name })
+	if s.Key != position {
+		return slices.IndexFunc(list, func(item any) bool { return s.Name != "" && nameOf(item, s.Key) == s.Name })
+	}
+	if i, err := strconv.Atoi(s.Name); err == nil && i < len(list) {
+		return i
+	}
+	return -1
 }
 
 func nameOf(item any, key string) string {
 	object, _ := item.(map[string]any)
 	switch name := object[key].(type) {
-	case string, int64:
-		return fmt.Sprint(name)
+	case string:
+		return name
+	case int64:
+		return strconv.FormatInt(name, 10)
 	}
 	return ""
 }
@@ -79,29 +108,49 @@ type Field struct {
 	kept int
 	// follows names the items that precede an added item of a list.
 	follows []string
+	// isLast is true if an added item goes to the end of its list instead.
+	isLast bool
+}
+
+// Assignment returns a Field that sets or removes one value. It appends a new item, and leaves an emptied parent.
+func Assignment(path Path, to any) Field {
+	return Field{Path: path, To: to, kept: len(path), isLast: true}
 }
 
 // Diff returns the fields in which two objects differ. The items of a list are compared one by one if
 // they have names and keep their order. Any other list is a single value.
 func Diff(from, to map[string]any) []Field {
-	return diff(nil, Field{From: from, To: to})
+	return diff(nil, Field{From: from, To: to}, Field.parts)
 }
 
-func diff(found []Field, f Field) []Field {
+// Compare is Diff for fields that are only shown. It ignores the order of items that have a name, and compares other
+// items by their position. What is added or removed is one field.
+func Compare(from, to map[string]any) []Field {
+	return slices.DeleteFunc(diff(nil, Field{From: from, To: to}, Field.shownParts), Field.staysEmpty)
+}
+
+// staysEmpty reports whether both values are empty objects or empty lists, of which one is nil.
+func (f Field) staysEmpty() bool {
+	from, to := reflect.ValueOf(f.From), reflect.ValueOf(f.To)
+	isCollection := from.Kind() == reflect.Map || from.Kind() == reflect.Slice
+	return isCollection && from.Kind() == to.Kind() && from.Len()+to.Len() == 0
+}
+
+func diff(found []Field, f Field, parts func(Field) []Step) []Field {
 	if reflect.DeepEqual(f.From, f.To) {
 		return found
 	}
 	if f.To != nil {
 		f.kept = len(f.Path)
 	}
-	steps := f.parts()
+	steps := parts(f)
 	if len(steps) == 0 {
 		return append(found, f)
 	}
 	var follows []string
 	for _, s := range steps {
-		part := Field{append(slices.Clip(f.Path), s), s.get(f.From), s.get(f.To), f.kept, slices.Clip(follows)}
-		if found = diff(found, part); s.Key != "" && part.To != nil {
+		part := Field{Path: append(slices.Clip(f.Path), s), From: s.Get(f.From), To: s.Get(f.To), kept: f.kept, follows: slices.Clip(follows)}
+		if found = diff(found, part, parts); s.Key != "" && part.To != nil {
 			follows = append(follows, s.Name)
 		}
 	}
@@ -120,10 +169,33 @@ func (f Field) parts() (steps []Step) {
 		}
 		return nil
 	}
-	names := slices.AppendSeq(slices.Collect(maps.Keys(from)), maps.Keys(to))
+	return sortedSteps("", slices.AppendSeq(slices.Collect(maps.Keys(from)), maps.Keys(to)))
+}
+
+// shownParts is parts for Compare.
+func (f Field) shownParts() (steps []Step) {
+	from, to, areLists := both[[]any](f)
+	n := max(len(from), len(to))
+	switch {
+	case f.From == nil || f.To == nil:
+		return nil
+	case !areLists:
+		return f.parts()
+	case n <= maxItems:
+		if a, b := names(from, "name"), names(to, "name"); len(a) == len(from) && len(b) == len(to) {
+			return sortedSteps("name", append(a, b...))
+		}
+	}
+	for i := range n {
+		steps = append(steps, Step{position, strconv.Itoa(i)})
+	}
+	return steps
+}
+
+func sortedSteps(key string, names []string) (steps []Step) {
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		steps = append(steps, Step{Name: name})
+		steps = append(steps, Step{key, name})
 	}
 	return steps
 }
@@ -204,7 +276,7 @@ func (f Field) set(v any, depth int) (any, bool) {
 		return f.To, true
 	}
 	s := f.Path[depth]
-	part, ok := f.set(s.get(v), depth+1)
+	part, ok := f.set(s.Get(v), depth+1)
 	if s.Key != "" {
 		list, fits := f.setItem(v, depth, part)
 		if len(list) == 0 && depth > f.kept {
@@ -234,11 +306,14 @@ func (f Field) setItem(v any, depth int, item any) ([]any, bool) {
 		list[i] = item
 		return list, true
 	}
-	position := 0
-	for _, name := range f.follows {
-		position = max(position, Step{s.Key, name}.index(list)+1)
+	at := 0
+	if f.isLast {
+		at = len(list)
 	}
-	return slices.Insert(list, position, item), depth == len(f.Path)-1 && (isList || v == nil)
+	for _, name := range f.follows {
+		at = max(at, Step{s.Key, name}.index(list)+1)
+	}
+	return slices.Insert(list, at, item), depth == len(f.Path)-1 && (isList || v == nil)
 }
 
 // Merge sets the fields that still have their first value in an object. It returns the result, and the

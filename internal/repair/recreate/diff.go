@@ -3,12 +3,10 @@ package recreate
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"reflect"
-	"slices"
-	"strconv"
 
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/kube/fielddiff"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
@@ -25,10 +23,15 @@ func Differences(r worklist.Ref, before, after map[string]any) []Difference {
 }
 
 // AllDifferences is like Differences, but ignores no field.
-func AllDifferences(r worklist.Ref, before, after map[string]any) []Difference {
-	d := differ{secret: r.Is("/Secret")}
-	d.compare("", before, after)
-	return d.found
+func AllDifferences(r worklist.Ref, before, after map[string]any) (all []Difference) {
+	for _, f := range fielddiff.Compare(before, after) {
+		path := f.Path.String()
+		isSecret := r.Is("/Secret") && path != "type" && path != "immutable"
+		if !equalJSON(f.From, f.To) {
+			all = append(all, Difference{path, formatValue(f.From, isSecret), formatValue(f.To, isSecret)})
+		}
+	}
+	return all
 }
 
 // forComparison returns a copy of an object in which an original and its restored copy are equal.
@@ -44,66 +47,6 @@ func forComparison(r worklist.Ref, body map[string]any) map[string]any {
 	return o.Body
 }
 
-type differ struct {
-	secret bool
-	found  []Difference
-}
-
-// compare records the differences between two JSON values at path, descending into objects and lists.
-func (d *differ) compare(path string, a, b any) {
-	am, aMap := a.(map[string]any)
-	bm, bMap := b.(map[string]any)
-	al, aList := a.([]any)
-	bl, bList := b.([]any)
-	switch {
-	case aMap && bMap:
-		both := maps.Clone(am)
-		maps.Copy(both, bm)
-		for _, name := range slices.Sorted(maps.Keys(both)) {
-			below := name
-			if path != "" {
-				below = path + "." + name
-			}
-			d.compare(below, am[name], bm[name])
-		}
-	case aList && bList:
-		d.compareLists(path, al, bl)
-	case !equalJSON(a, b):
-		d.found = append(d.found, Difference{path, d.formatValue(path, a), d.formatValue(path, b)})
-	}
-}
-
-// compareLists compares list items by name if all have one, and otherwise by index.
-func (d *differ) compareLists(path string, a, b []any) {
-	names := func(l []any) map[string]any {
-		out := map[string]any{}
-		for _, v := range l {
-			if name := edit.Text(v, "name"); name != "" {
-				out[name] = v
-			}
-		}
-		return out
-	}
-	an, bn := names(a), names(b)
-	if len(an) == len(a) && len(bn) == len(b) {
-		both := maps.Clone(an)
-		maps.Copy(both, bn)
-		for _, name := range slices.Sorted(maps.Keys(both)) {
-			d.compare(path+"["+name+"]", an[name], bn[name])
-		}
-		return
-	}
-	at := func(l []any, i int) any {
-		if i < len(l) {
-			return l[i]
-		}
-		return nil
-	}
-	for i := range max(len(a), len(b)) {
-		d.compare(path+"["+strconv.Itoa(i)+"]", at(a, i), at(b, i))
-	}
-}
-
 // equalJSON compares two values of decoded JSON. Numbers of different types can be equal.
 func equalJSON(a, b any) bool {
 	if reflect.TypeOf(a) == reflect.TypeOf(b) { // as float64, large integers would be rounded
@@ -116,8 +59,8 @@ func equalJSON(a, b any) bool {
 
 const maxShown = 200
 
-// formatValue formats a value for a Difference. It shortens long values, and hides those of a Secret.
-func (d *differ) formatValue(path string, v any) string {
+// formatValue formats a value for a Difference. It shortens long values, and hides secret ones.
+func formatValue(v any, isSecret bool) string {
 	if v == nil {
 		return ""
 	}
@@ -129,7 +72,7 @@ func (d *differ) formatValue(path string, v any) string {
 		}
 		s = string(b)
 	}
-	if d.secret && !slices.Contains([]string{"type", "immutable"}, path) {
+	if isSecret {
 		return fmt.Sprintf("(%d bytes)", len(s))
 	}
 	if r := []rune(s); len(r) > maxShown {
