@@ -33,6 +33,15 @@ func (l *Log) Stretches(since time.Time) (all []Stretch) {
 	return all
 }
 
+// LastEntry returns the index and the digest of the stretch's last entry.
+func (s Stretch) LastEntry(ctx context.Context) (index uint64, sum string, _ error) {
+	headers, err := s.inRange.Headers(ctx, s.inRange.Last)
+	if err != nil {
+		return 0, "", err
+	}
+	return headers[0].Last, headers[0].Sum, nil
+}
+
 // Each visits all writes of the stretch, as Log.Changes does. It stops at the first error or damage.
 func (s Stretch) Each(ctx context.Context, visit func(Change) error) error {
 	ctx, stop := context.WithCancel(ctx)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -122,11 +123,16 @@ five minutes. Check the list before a reboot.`,
 	return c
 }
 
+// listGCPercent limits the garbage of a long list, whose rows all stay in memory.
+const listGCPercent = 50
+
 func runChanges(ctx context.Context, sess *session.Session, s *changeSelection) error {
 	q, err := s.query()
 	if err != nil {
 		return err
 	}
+	q.OnlyShown = true
+	defer debug.SetGCPercent(debug.SetGCPercent(listGCPercent))
 	fleet, err := s.connect(ctx, sess)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bufio"
 	"cmp"
 	"fmt"
 	"io"
@@ -26,6 +27,7 @@ type changeRow struct {
 }
 
 func changeRows(ui *console.UI, all []changes.Change) (rows []changeRow) {
+	rows = make([]changeRow, 0, len(all))
 	for _, c := range all {
 		r := changeRow{c.ID, c.Group, c.GroupName, cmp.Or(c.By(), "?"), c.Text().In(ui.Language()), c.At, fieldLines(ui, c.Fields)}
 		if !c.Unknown.IsZero() {
@@ -59,13 +61,15 @@ func showChanges(ui *console.UI, all ChangeList, facts cluster.Facts, undoFlags 
 	return ui.Linef("To undo changes to objects: salvor undo%s ID [ID …]", undoFlags)
 }
 
-func writeChangeRows(ui *console.UI, w io.Writer, rows []changeRow) {
+func writeChangeRows(ui *console.UI, out io.Writer, rows []changeRow) {
 	if len(rows) == 0 {
 		return
 	}
-	layout, byWidth := time.TimeOnly, 2
+	w := bufio.NewWriter(out)
+	defer w.Flush()
+	layout, byWidth, today := time.TimeOnly, 2, time.Now().Format(time.DateOnly)
 	for _, r := range rows {
-		if byWidth = max(byWidth, len(r.by)); !r.at.IsZero() && r.at.Local().Format(time.DateOnly) != time.Now().Format(time.DateOnly) {
+		if byWidth = max(byWidth, len(r.by)); !r.at.IsZero() && r.at.Local().Format(time.DateOnly) != today {
 			layout = time.DateTime
 		}
 	}

@@ -19,9 +19,9 @@ const (
 
 type historyParams struct {
 	request
-	Member string        `json:"member,omitempty"`
-	Since  int64         `json:"since,omitempty"`
-	Scope  changes.Scope `json:"scope,omitzero"`
+	Member string          `json:"member,omitempty"`
+	Since  int64           `json:"since,omitempty"`
+	Wanted changes.Request `json:"wanted,omitzero"`
 	// From is a time on the host's clock.
 	From   time.Time `json:"from,omitzero"`
 	Writes bool      `json:"writes,omitempty"`
@@ -47,11 +47,11 @@ func serveAudited(_ context.Context, p historyParams, _ func(transport.Progress)
 	return deletions.Audited("", p.From, p.Writes)
 }
 
-// Writes streams a member's writes since a time, as changes.SendWrites does. The stream's result is a changes.Reach.
-func (h *Host) Writes(ctx context.Context, cfg cluster.Config, member string, from time.Time, scope changes.Scope) (Source, error) {
-	return h.stream(ctx, writesSource, historyParams{request: h.request(cfg), Member: member, From: from, Scope: scope})
+// Writes streams a member's writes, as changes.SendWrites does. The stream's result is a changes.Reach.
+func (h *Host) Writes(ctx context.Context, cfg cluster.Config, member string, q changes.Request) (Source, error) {
+	return h.stream(ctx, writesSource, historyParams{request: h.request(cfg), Member: member, Wanted: q})
 }
 
 func serveWrites(ctx context.Context, p historyParams, w io.Writer) (changes.Reach, error) {
-	return changes.SendWrites(ctx, p.Config, p.Member, p.From, p.Scope, w)
+	return changes.SendWrites(ctx, p.Config, p.Member, p.Wanted, w)
 }

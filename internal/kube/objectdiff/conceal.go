@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/kube/fielddiff"
 )
 
 const (
@@ -29,21 +30,31 @@ func conceal(object map[string]any) (c concealed, err error) {
 	if object == nil {
 		return c, nil
 	}
+	text, err := json.Marshal(withoutServerFields(object))
+	if err == nil {
+		err = json.Unmarshal(text, &c.actual)
+	}
+	if err == nil {
+		c.shown, err = withoutSecrets(text)
+	}
+	return c, err
+}
+
+func withoutServerFields(object map[string]any) map[string]any {
 	object, metadata := maps.Clone(object), maps.Clone(edit.Map(object, "metadata"))
 	for _, name := range []string{"uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "selfLink"} {
 		delete(metadata, name)
 	}
 	object["metadata"] = metadata
 	delete(object, "status")
-	text, err := json.Marshal(object)
-	if err == nil {
-		err = json.Unmarshal(text, &c.actual)
-	}
-	if err == nil {
-		err = json.Unmarshal(redact.Secrets(text), &c.shown)
-	}
-	hideValues(c.shown)
-	return c, err
+	return object
+}
+
+// withoutSecrets decodes JSON in a form that is safe to show.
+func withoutSecrets(text []byte) (shown any, err error) {
+	err = json.Unmarshal(redact.Secrets(text), &shown)
+	hideValues(shown)
+	return shown, err
 }
 
 // hideValues hides what is secret because of its place, whatever it looks like. It includes the
@@ -112,11 +123,57 @@ func (c concealed) item(i int) concealed {
 	return concealed{actual[i], shown[i]}
 }
 
-// Concealed returns a copy of an object that is safe to show, as in YAML. It returns nil if that fails.
-func Concealed(object map[string]any) map[string]any {
-	c, err := conceal(object)
+// ConcealedAt returns the fields at some paths of an object, in a form that is safe to show, as in YAML. Most other
+// fields are absent. It returns nil if that fails.
+func ConcealedAt(object map[string]any, paths []fielddiff.Path) map[string]any {
+	text, err := json.Marshal(withoutServerFields(edit.Map(excerpt(object, paths))))
 	if err != nil {
 		return nil
 	}
-	return edit.Map(c.shown)
+	shown, err := withoutSecrets(text)
+	if err != nil {
+		return nil
+	}
+	return edit.Map(shown)
+}
+
+// excerpt returns the parts of a value that some paths lead to, and the single words and lines beside each step. Those
+// can mark a value as secret, as the name of a variable or the kind of an object does.
+func excerpt(v any, paths []fielddiff.Path) any {
+	below := map[fielddiff.Step][]fielddiff.Path{}
+	for _, p := range paths {
+		if len(p) == 0 {
+			return v
+		}
+		below[p[0]] = append(below[p[0]], p[1:])
+	}
+	switch v := v.(type) {
+	case []any:
+		var items []any
+		for step, rest := range below {
+			items = append(items, excerpt(step.Get(v), rest))
+		}
+		return items
+	case map[string]any:
+		members := map[string]any{}
+		for name, value := range v {
+			if rest, isOnPath := below[fielddiff.Step{Name: name}]; isOnPath {
+				members[name] = excerpt(value, rest)
+			} else if isOneLine(value) {
+				members[name] = value
+			}
+		}
+		return members
+	}
+	return v
+}
+
+func isOneLine(v any) bool {
+	switch v := v.(type) {
+	case map[string]any, []any:
+		return false
+	case string:
+		return !strings.Contains(v, "\n")
+	}
+	return true
 }

@@ -54,6 +54,8 @@ type Change struct {
 	before, after []byte
 	// paths lead to the fields that an undo reverts.
 	paths []fielddiff.Path
+	// scalesTo is the new number of replicas, if no other field is known to have changed.
+	scalesTo any
 	// batch is the same for the changes that one command can make.
 	batch string
 	// exact is true if At comes from the object.
@@ -133,6 +135,7 @@ func (in interpreter) interpret(w Write) (Change, bool) {
 		return c, !isDerivedDeletion(recreate.Object{Ref: c.Object, Body: known}, in.ignored)
 	}
 	isChange := c.attribute(before, after, in)
+	c.scalesTo = onlyReplicas(after, c.paths)
 	if isChange && len(c.paths) > 0 && in.describe != nil && in.describe(c.Object) {
 		c.Fields = describe(c.Object, before, after, c.paths)
 	}
@@ -224,6 +227,9 @@ func (c *Change) attribute(before, after map[string]any, in interpreter) bool {
 	default:
 		fields := fielddiff.Diff(essence(c.Object, before), essence(c.Object, after))
 		fields = slices.DeleteFunc(fields, func(f fielddiff.Field) bool {
+			if f.From != nil && !in.merged {
+				return false
+			}
 			w := writerOf(before, after, []fielddiff.Field{f})
 			// Any write after an upgrade stores the new defaults. A Secret's data has no owner if it came from stringData.
 			isNewDefault := f.From == nil && w.manager == "" && len(writers(after)) > 0 && c.Object.Kind != "Secret"
@@ -253,6 +259,9 @@ func (c *Change) isPlausible(claimed time.Time, merged bool) bool {
 
 // maxDelay is how much later than a write its source may date it.
 const maxDelay = 15 * time.Second
+
+// DropValues frees the object's content. The change can still be shown, but not described or undone.
+func (c *Change) DropValues() { c.before, c.after, c.paths = nil, nil, nil }
 
 // Reversed returns the opposite change. To undo that is to make the change again.
 func (c Change) Reversed() Change {

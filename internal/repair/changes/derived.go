@@ -12,12 +12,13 @@ import (
 
 const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
-// essence returns the fields of an object that users set. It does not modify body.
+// essence returns the fields of an object that users set. It does not modify body, and shares values with it.
 func essence(r worklist.Ref, body map[string]any) map[string]any {
-	out := recreate.Object{Body: body}.Clone().Body
+	out := make(map[string]any, len(body))
+	maps.Copy(out, body)
 	delete(out, "status")
 	delete(out, "apiVersion")
-	labels, annotations := edit.Map(out, "metadata", "labels"), edit.Map(out, "metadata", "annotations")
+	labels, annotations := edit.Map(out, "metadata", "labels"), maps.Clone(edit.Map(out, "metadata", "annotations"))
 	maps.DeleteFunc(annotations, func(name string, _ any) bool { return isDerivedAnnotation(name) })
 	metadata := map[string]any{}
 	for name, values := range map[string]map[string]any{"labels": labels, "annotations": annotations} {
@@ -26,7 +27,11 @@ func essence(r worklist.Ref, body map[string]any) map[string]any {
 		}
 	}
 	out["metadata"] = metadata
-	switch spec := edit.Map(out, "spec"); r.Group + "/" + r.Kind {
+	spec := maps.Clone(edit.Map(out, "spec"))
+	if spec != nil {
+		out["spec"] = spec
+	}
+	switch r.Group + "/" + r.Kind {
 	case "/Namespace":
 		delete(out, "spec")
 	case "/Pod":
@@ -51,7 +56,7 @@ func isDerivedAnnotation(name string) bool {
 
 // dropConditionTaints removes the taints that the node controller derives from a node's conditions.
 func dropConditionTaints(spec map[string]any) {
-	taints := slices.DeleteFunc(edit.List(spec, "taints"), func(t any) bool { return strings.HasPrefix(edit.Text(t, "key"), "node.kubernetes.io/") })
+	taints := slices.DeleteFunc(slices.Clone(edit.List(spec, "taints")), func(t any) bool { return strings.HasPrefix(edit.Text(t, "key"), "node.kubernetes.io/") })
 	if delete(spec, "taints"); len(taints) > 0 {
 		spec["taints"] = taints
 	}

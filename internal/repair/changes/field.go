@@ -3,6 +3,7 @@ package changes
 import (
 	"encoding/json"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -38,7 +39,10 @@ func (c *Change) Describe() {
 // describe compares two versions of an object at some paths.
 func describe(r worklist.Ref, before, after map[string]any, paths []fielddiff.Path) (all []Field) {
 	before, after = essence(r, before), essence(r, after)
-	shownBefore, shownAfter := objectdiff.Concealed(before), objectdiff.Concealed(after)
+	var shownBefore, shownAfter map[string]any
+	if mayShow := func(p fielddiff.Path) bool { return !isSecret(r, p) }; slices.ContainsFunc(paths, mayShow) {
+		shownBefore, shownAfter = objectdiff.ConcealedAt(before, paths), objectdiff.ConcealedAt(after, paths)
+	}
 	for _, p := range paths {
 		f := Field{Path: p.String(), Action: Changed}
 		switch {
@@ -48,14 +52,18 @@ func describe(r worklist.Ref, before, after map[string]any, paths []fielddiff.Pa
 			f.Action = Deleted
 		}
 		from, to := p.Get(shownBefore), p.Get(shownAfter)
-		isSecret := r.Group == "" && r.Kind == "Secret" && f.Path != "immutable" && f.Path != "type"
-		f.Secret = isSecret || reflect.DeepEqual(from, to) && !reflect.DeepEqual(p.Get(before), p.Get(after))
+		isConcealed := reflect.DeepEqual(from, to) && !reflect.DeepEqual(p.Get(before), p.Get(after))
+		f.Secret = isSecret(r, p) || isConcealed
 		if !f.Secret {
 			f.show(from, to)
 		}
 		all = append(all, f)
 	}
 	return all
+}
+
+func isSecret(r worklist.Ref, p fielddiff.Path) bool {
+	return r.Is("/Secret") && p.String() != "immutable" && p.String() != "type"
 }
 
 func (f *Field) show(from, to any) {

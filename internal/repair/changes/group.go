@@ -117,7 +117,12 @@ func (c Change) continues(first, previous Change) bool {
 
 // Select returns the changes that match, in their order. A group has no hidden members: one that would lose some
 // is dissolved, unless those are cluster-scoped and withClusterScoped lets them be listed too.
-func Select(all []Change, matches func(Change) bool, withClusterScoped bool) (selected []Change) {
+func Select(all []Change, matches func(Change) bool, withClusterScoped bool) []Change {
+	return Keep(slices.Clone(all), matches, withClusterScoped)
+}
+
+// Keep is Select, but overwrites all.
+func Keep(all []Change, matches func(Change) bool, withClusterScoped bool) []Change {
 	shown, incomplete := map[string]bool{}, map[string]bool{}
 	for _, c := range all {
 		if matches(c) {
@@ -126,6 +131,7 @@ func Select(all []Change, matches func(Change) bool, withClusterScoped bool) (se
 			incomplete[c.Group] = true
 		}
 	}
+	selected := all[:0]
 	for _, c := range all {
 		if incomplete[c.Group] {
 			c.Group, c.GroupName = "", ""

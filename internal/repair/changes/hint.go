@@ -20,7 +20,7 @@ type hint struct {
 	revision string
 	// target has just been scaled to replicas by its autoscaler.
 	target   worklist.Need
-	replicas any
+	replicas int64
 }
 
 const autoscalers = "horizontalpodautoscalers"
@@ -40,13 +40,14 @@ func hintOf(c Change) *hint {
 	scaled, _ := time.Parse(time.RFC3339, edit.Text(after, "status", "lastScaleTime"))
 	isNew := !reflect.DeepEqual(before["status"], after["status"]) && c.At.Sub(scaled) < maxDelay
 	isEdit := before != nil && !reflect.DeepEqual(essence(c.Object, before), essence(c.Object, after))
-	if !isNew || isEdit {
+	desired, hasReplicas := edit.Get(after, "status", "desiredReplicas").(int64)
+	if !isNew || isEdit || !hasReplicas {
 		return nil
 	}
 	target := edit.Map(after, "spec", "scaleTargetRef")
 	group, _ := kube.SplitAPIVersion(edit.Text(target, "apiVersion"))
 	return &hint{target: worklist.Need{Group: group, Kind: edit.Text(target, "kind"), Namespace: c.Object.Namespace, Name: edit.Text(target, "name")},
-		replicas: edit.Get(after, "status", "desiredReplicas")}
+		replicas: desired}
 }
 
 // withoutAutoscaling removes the changes that an autoscaler has reported as its own. The API server records no
@@ -58,7 +59,7 @@ func withoutAutoscaling(all []Change) []Change {
 			if c.Action == Changed && c.Manager == "" {
 				last[c.Object.ID()] = i
 			}
-		} else if j, found := last[c.hint.target]; found && c.At.Sub(all[j].At) < maxDelay && all[j].onlyScalesTo(c.hint.replicas) {
+		} else if j, found := last[c.hint.target]; found && c.At.Sub(all[j].At) < maxDelay && all[j].scalesTo == c.hint.replicas {
 			scaled[all[j].ID] = true
 		}
 	}
@@ -86,8 +87,11 @@ func withoutPruning(all []Change) []Change {
 	})
 }
 
-func (c Change) onlyScalesTo(replicas any) bool {
-	_, after, _ := c.versions()
-	changesMore := slices.ContainsFunc(c.paths, func(p fielddiff.Path) bool { return p.String() != "spec.replicas" })
-	return !changesMore && replicas != nil && edit.Get(after, "spec", "replicas") == replicas
+// onlyReplicas returns an object's replicas, or nil if one of the changed paths leads elsewhere.
+func onlyReplicas(after map[string]any, changed []fielddiff.Path) any {
+	replicas, hasReplicas := edit.Get(after, "spec", "replicas").(int64)
+	if !hasReplicas || slices.ContainsFunc(changed, func(p fielddiff.Path) bool { return p.String() != "spec.replicas" }) {
+		return nil
+	}
+	return replicas
 }

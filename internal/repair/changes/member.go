@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/deletions"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
 // Reach is how far back a member's records go.
@@ -23,21 +24,54 @@ type Reach struct {
 	// WAL is true if the WAL was read, and not only etcd's history. Live is true if the member responded.
 	WAL  bool `json:"wal,omitempty"`
 	Live bool `json:"live,omitempty"`
+	// LeftOutShipped is true if the writes of Request.Shipped were not sent.
+	LeftOutShipped bool `json:"leftOutShipped,omitempty"`
 	// Ranges counts the deletions of key ranges in the requested period.
 	Ranges int `json:"ranges,omitempty"`
 }
 
-// SendWrites encodes as JSON each Write since a time that may be a user's change. They come from the WAL of a
+// Request selects a member's writes.
+type Request struct {
+	Since time.Time `json:"since,omitzero"`
+	Scope Scope     `json:"scope,omitzero"`
+	// Shipped are left out, if the member's WAL has the same history.
+	Shipped Shipped `json:"shipped,omitzero"`
+}
+
+// Shipped is a span of entries whose changes were read from the shipped log. The zero value has none.
+type Shipped struct {
+	First uint64 `json:"first"`
+	Last  uint64 `json:"last"`
+	// Sum is the digest of the last entry, and At its time.
+	Sum string    `json:"sum"`
+	At  time.Time `json:"at"`
+}
+
+// isIn reports whether a WAL has the last entry, and so the same ones before it.
+func (s Shipped) isIn(dir string, applied walstream.Applied) bool {
+	if s.First == 0 {
+		return false
+	}
+	log := walstream.Follow(0, s.Last, dir)
+	defer log.Close()
+	entries, err := log.Read(applied, 1)
+	return err == nil && len(entries) > 0 && raftlog.Entry(entries[0]).Sum() == s.Sum
+}
+
+// SendWrites encodes as JSON each requested Write that may be a user's change. They come from the WAL of a
 // member on this host, or else from its history. The member may be stopped. The output contains secrets.
-func SendWrites(ctx context.Context, cfg cluster.Config, member string, since time.Time, scope Scope, out io.Writer) (Reach, error) {
+func SendWrites(ctx context.Context, cfg cluster.Config, member string, q Request, out io.Writer) (Reach, error) {
 	m, ok := cfg.Member(member)
 	if !ok {
 		return Reach{}, i18n.Errorf("member %q is not in the configuration", member)
 	}
-	r := &memberReader{scope: scope, since: since.Add(-time.Minute), out: json.NewEncoder(out)} // its clock is a lower bound
+	r := &memberReader{scope: q.Scope, since: q.Since.Add(-time.Minute), out: json.NewEncoder(out)} // its clock is a lower bound
 	applied, liveErr := r.connect(ctx, m, cfg.ForHost(m.Host).Client)
 	if r.reach.Live = liveErr == nil; r.reach.Live {
 		defer r.client.Close()
+	}
+	if q.Shipped.isIn(m.WAL(), applied) {
+		r.shipped, r.reach.LeftOutShipped = q.Shipped, true
 	}
 	err := r.readWAL(ctx, m.WAL(), applied)
 	if r.reach.WAL = err == nil; err == nil || r.sent {
@@ -46,7 +80,7 @@ func SendWrites(ctx context.Context, cfg cluster.Config, member string, since ti
 	if liveErr != nil {
 		return r.reach, errors.Join(err, liveErr)
 	}
-	r.now, r.reach = time.Time{}, Reach{Live: true}
+	r.now, r.shipped, r.reach = time.Time{}, Shipped{}, Reach{Live: true}
 	err = r.readHistory(ctx)
 	return r.reach, err
 }
@@ -57,6 +91,11 @@ type memberReader struct {
 	out   *json.Encoder
 	sent  bool
 	reach Reach
+	// index is that of the current entry of the WAL.
+	index   uint64
+	shipped Shipped
+	// unchecked has the keys whose last write is a creation that may have failed, with the revision at that time.
+	unchecked map[string]int64
 	// client is nil if the member does not respond. compacted is the oldest revision that it serves.
 	client    *etcd.Client
 	compacted int64
@@ -98,27 +137,37 @@ func (r *memberReader) readWAL(ctx context.Context, dir string, applied walstrea
 		}
 		if entries[0].Index != next || tracker == nil { // the member has skipped entries, and received a snapshot
 			tracker, r.reach.From = NewTracker(r.scope, func(w walstream.Write) (Prior, error) { return r.prior(ctx, w) }), time.Time{}
+			r.unchecked = map[string]int64{}
 		}
 		next = entries[len(entries)-1].Index + 1
 		for _, e := range entries {
-			if err := r.addRequests(tracker, e.Writes()); err != nil {
+			r.index = e.Index
+			if err := r.addRequests(ctx, tracker, e.Writes()); err != nil {
 				return err
+			}
+			if e.Index == r.shipped.Last {
+				r.setClock(r.shipped.At)
 			}
 		}
 	}
 	return ctx.Err()
 }
 
-func (r *memberReader) addRequests(tracker *Tracker, requests []walstream.Write) error {
+func (r *memberReader) addRequests(ctx context.Context, tracker *Tracker, requests []walstream.Write) error {
 	for _, request := range requests {
-		r.advance(string(request.Key), request.Value, request.Guard == 0)
+		if !r.isShipped() || r.now.IsZero() {
+			r.advance(string(request.Key), request.Value, request.Guard == 0)
+		}
 		r.revision = max(r.revision, request.Guard)
 		ranges := tracker.Ranges
 		w, tookEffect, err := tracker.Add(request, r.now)
-		if tracker.Ranges > ranges && !r.now.Before(r.since) {
+		if tracker.Ranges > ranges && r.isRequested() {
 			r.reach.Ranges++
 		}
-		if tookEffect {
+		if tookEffect && request.Guard != 0 {
+			err = r.checkCreation(ctx, request, &w)
+		}
+		if tookEffect && err == nil {
 			err = r.send(w)
 		}
 		if err != nil {
@@ -128,8 +177,41 @@ func (r *memberReader) addRequests(tracker *Tracker, requests []walstream.Write)
 	return nil
 }
 
-// prior asks etcd for the oldest version of a key, which is of use if the write is the first one after it.
+func (r *memberReader) isShipped() bool {
+	return r.shipped.First > 0 && r.shipped.First <= r.index && r.index <= r.shipped.Last
+}
+
+// isRequested reports whether the current write is one that the receiver wants.
+func (r *memberReader) isRequested() bool { return !r.isShipped() && !r.now.Before(r.since) }
+
+// prior asks etcd about a key only if its write is requested, because that takes a round trip.
 func (r *memberReader) prior(ctx context.Context, w walstream.Write) (Prior, error) {
+	if r.isRequested() {
+		return r.lookUp(ctx, w, r.revision)
+	}
+	if w.Guard == 0 {
+		r.unchecked[string(w.Key)] = r.revision
+	}
+	return Prior{}, nil
+}
+
+// checkCreation corrects the value that a write replaced, if it is from an earlier creation that had failed.
+func (r *memberReader) checkCreation(ctx context.Context, request walstream.Write, w *Write) error {
+	revision, isUnchecked := r.unchecked[w.Key]
+	if delete(r.unchecked, w.Key); !isUnchecked || !r.isRequested() {
+		return nil
+	}
+	p, err := r.lookUp(ctx, walstream.Write{Key: request.Key}, revision)
+	if p.Rejects {
+		p, err = r.lookUp(ctx, request, r.revision)
+		w.Before = p.Value
+	}
+	return err
+}
+
+// lookUp asks etcd for the oldest version of a key, which is of use if the write is the first one after it. The
+// write was made after a revision.
+func (r *memberReader) lookUp(ctx context.Context, w walstream.Write, revision int64) (Prior, error) {
 	if r.client == nil {
 		return Prior{}, nil
 	}
@@ -140,7 +222,7 @@ func (r *memberReader) prior(ctx context.Context, w walstream.Write) (Prior, err
 	case err != nil || !found:
 		return Prior{}, err
 	case w.Guard == 0:
-		return Prior{Rejects: oldest.Created <= r.revision}, nil
+		return Prior{Rejects: oldest.Created <= revision}, nil
 	case w.Guard == oldest.Modified:
 		return Prior{Value: oldest.Value}, nil
 	}
@@ -174,6 +256,10 @@ func (r *memberReader) advance(key string, value []byte, creates bool) {
 		o, _ := kube.Decode(key, value)
 		at = o.Written
 	}
+	r.setClock(at)
+}
+
+func (r *memberReader) setClock(at time.Time) {
 	if at.After(r.now) && time.Until(at) < time.Minute {
 		r.now, r.reach.To = at.UTC(), at.UTC()
 	}
@@ -182,14 +268,14 @@ func (r *memberReader) advance(key string, value []byte, creates bool) {
 	}
 }
 
-// send passes on a write, unless it is too old or certainly no change. Only the receiver has the encryption keys.
+// send passes on a write, unless it is not requested or certainly no change. Only the receiver has the encryption keys.
 func (r *memberReader) send(w Write) error {
-	if r.now.Before(r.since) {
+	if !r.isRequested() {
 		return nil
 	}
 	if place, _ := kube.Split(w.Key); place.Resource != autoscalers && isNoChange(w.Key, w.Before, w.After) {
 		return nil
 	}
-	r.sent = true
+	r.sent, w.Unshipped = true, r.shipped.First > 0 && r.index > r.shipped.Last
 	return r.out.Encode(w)
 }

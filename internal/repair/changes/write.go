@@ -22,6 +22,8 @@ type Write struct {
 	Replaces int64 `json:"replaces"`
 	// At is its approximate time.
 	At time.Time `json:"at"`
+	// Unshipped is true if it follows the entries that the reader has from the shipped log.
+	Unshipped bool `json:"unshipped,omitempty"`
 }
 
 // Prior is what a source knows of a key before the first write to it in a log.

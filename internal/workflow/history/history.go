@@ -27,6 +27,8 @@ type Query struct {
 	Scope changes.Scope
 	// WithoutFields leaves it to the caller to describe the changes that it shows.
 	WithoutFields bool
+	// OnlyShown saves memory if the caller neither undoes the changes nor reads their objects.
+	OnlyShown bool
 	// OnlyMember leaves out the shipped log, which takes longer to read.
 	OnlyMember bool
 	// Scratch is the directory for a copy of a backup. By default it is a temporary one.
@@ -129,6 +131,11 @@ type reading struct {
 	sources []Source
 	changes []changes.Change
 	notes   []i18n.Text
+	// shipped are the entries of the shipped log that a member can add nothing to, and beforeShipped counts the
+	// changes that precede them. unshipped are a member's changes after them.
+	shipped       changes.Shipped
+	beforeShipped int
+	unshipped     []changes.Change
 }
 
 func (r *reading) note(format string, args ...any) {
@@ -143,17 +150,20 @@ func (r reading) list(q Query) List {
 		}
 	}
 	all := changes.Arrange(r.changes)
-	all = changes.Select(all, func(c changes.Change) bool { return !c.At.Before(l.Since) }, false)
+	all = changes.Keep(all, func(c changes.Change) bool { return !c.At.Before(l.Since) }, false)
 	if len(q.Scope.Names) > 0 { // the other members were not read
 		for i := range all {
 			all[i].Group, all[i].GroupName = "", ""
 		}
 	}
-	for _, c := range slices.Backward(changes.Select(all, func(c changes.Change) bool { return q.selects(c.Object) }, q.WholeNamespace)) {
+	if all = changes.Keep(all, func(c changes.Change) bool { return q.selects(c.Object) }, q.WholeNamespace); len(all) > 0 {
+		l.Changes = all
+	}
+	slices.Reverse(all)
+	for i := range all {
 		if !q.WithoutFields {
-			c.Describe()
+			all[i].Describe()
 		}
-		l.Changes = append(l.Changes, c)
 	}
 	return l
 }
@@ -161,7 +171,7 @@ func (r reading) list(q Query) List {
 // readLogs reads the shipped log and a member. The member has the last seconds, which are not shipped yet.
 func readLogs(ctx context.Context, fleet *rpc.Fleet, q *Query) reading {
 	keys := sync.OnceValue(func() kube.Encryption { return HostKeys(ctx, fleet) })
-	var shipped, member reading
+	var shipped reading
 	cfg := fleet.Config
 	if q.OnlyMember {
 		cfg.Vault = nil
@@ -174,13 +184,17 @@ func readLogs(ctx context.Context, fleet *rpc.Fleet, q *Query) reading {
 			q.Since = log.LastHour(time.Now())
 		}
 	}
-	var wg sync.WaitGroup
-	wg.Go(func() { member = readMember(ctx, fleet, *q, keys) })
 	if log != nil {
 		shipped.readLog(ctx, log, *q, keys)
 	}
-	wg.Wait()
-	return reading{slices.Concat(shipped.sources, member.sources), changes.Merge(shipped.changes, member.changes), slices.Concat(shipped.notes, member.notes)}
+	member := readMember(ctx, fleet, *q, shipped.shipped, keys)
+	overlap := shipped.changes
+	if member.shipped.First > 0 {
+		overlap = overlap[:shipped.beforeShipped]
+	}
+	all := append(slices.Replace(shipped.changes, 0, len(overlap), changes.Merge(overlap, member.changes)...), member.unshipped...)
+	changes.Distinguish(all)
+	return reading{sources: slices.Concat(shipped.sources, member.sources), changes: all, notes: slices.Concat(shipped.notes, member.notes)}
 }
 
 func (r *reading) noteRanges() {

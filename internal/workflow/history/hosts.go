@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -14,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/changes"
@@ -23,14 +21,14 @@ import (
 )
 
 // readMember reads the best running member, or else the first one whose WAL can be read.
-func readMember(ctx context.Context, fleet *rpc.Fleet, q Query, keys func() kube.Encryption) (failed reading) {
+func readMember(ctx context.Context, fleet *rpc.Fleet, q Query, shipped changes.Shipped, keys func() kube.Encryption) (failed reading) {
 	members := slices.Clone(fleet.Config.Members)
 	if _, best, _, err := backup.BestLiveMember(ctx, fleet); err == nil {
 		i := slices.IndexFunc(members, func(m cluster.Member) bool { return m.Name == best })
 		members[0], members[i] = members[i], members[0]
 	}
 	for _, m := range members {
-		var r reading
+		r := reading{shipped: shipped}
 		err := r.readWrites(ctx, fleet, m, q, keys)
 		if err == nil {
 			return r
@@ -46,12 +44,13 @@ func (r *reading) readWrites(ctx context.Context, fleet *rpc.Fleet, m cluster.Me
 		return err
 	}
 	began := time.Now().UTC()
-	stream, err := h.Writes(ctx, fleet.Config, m.Name, q.Since, q.Scope)
+	stream, err := h.Writes(ctx, fleet.Config, m.Name, changes.Request{Since: q.Since, Scope: q.Scope, Shipped: r.shipped})
 	if err != nil {
 		return err
 	}
 	defer stream.Close()
-	var all []changes.Write // the keys may have to be fetched from the host, which is busy with the stream
+	b := batch{query: q, into: r, decrypt: func(key string, value []byte) ([]byte, error) { return keys().Decrypt(key, value) }}
+	needsKeys := false // they may have to be fetched from the host, which is busy with the stream
 	for in := json.NewDecoder(stream); ; {
 		var w changes.Write
 		if err := in.Decode(&w); errors.Is(err, io.EOF) {
@@ -59,13 +58,18 @@ func (r *reading) readWrites(ctx context.Context, fleet *rpc.Fleet, m cluster.Me
 		} else if err != nil {
 			return err
 		}
-		all = append(all, w)
+		needsKeys = needsKeys || kube.IsEncrypted(w.Before) || kube.IsEncrypted(w.After)
+		if b.add(w) && !needsKeys {
+			b.flush()
+		}
 	}
 	var reach changes.Reach
 	if err := stream.Result(&reach); err != nil {
 		return err
 	}
-	r.interpret(all, func(key string, value []byte) ([]byte, error) { return keys().Decrypt(key, value) }, q)
+	if b.flush(); !reach.LeftOutShipped {
+		r.shipped = changes.Shipped{}
+	}
 	source := Source{Kind: EtcdHistory, Name: m.Name, From: reach.From, To: reach.To}
 	if reach.WAL {
 		source.Kind = WAL
@@ -77,20 +81,6 @@ func (r *reading) readWrites(ctx context.Context, fleet *rpc.Fleet, m cluster.Me
 		r.noteRanges()
 	}
 	return nil
-}
-
-// interpret adds the changes that some writes made. Decoding them takes most of a list's time, so it uses all CPUs.
-func (r *reading) interpret(all []changes.Write, decrypt changes.Decrypt, q Query) {
-	size := max(1, (len(all)+runtime.GOMAXPROCS(0)-1)/runtime.GOMAXPROCS(0))
-	for _, part := range wait.Parallel(slices.Collect(slices.Chunk(all, size)), func(some []changes.Write) (part reading) {
-		for i, w := range some {
-			part.add(changes.Interpret(w, decrypt, q.describes))
-			some[i] = changes.Write{}
-		}
-		return part
-	}) {
-		r.changes = append(r.changes, part.changes...)
-	}
 }
 
 // HostKeys returns the API servers' encryption keys. Without them, only the name of an encrypted

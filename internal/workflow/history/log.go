@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -63,7 +64,10 @@ func (r *reading) readLog(ctx context.Context, log *shippedLog, q Query, hostKey
 			b.successor = recovery
 		}
 		first := len(r.changes)
-		end, err := r.readStretch(ctx, s, b, q, hostKeys)
+		end, known, err := r.readStretch(ctx, s, b, q, hostKeys)
+		if r.shipped = (changes.Shipped{}); err == nil && isComplete(s, r.changes[first:]) {
+			r.shipped = shippedFrom(ctx, s, known)
+		}
 		r.distrust(first, s.Base.UntrustedSigner())
 		if b.close(); err != nil {
 			r.note("cannot read the shipped log: %s", err)
@@ -77,8 +81,23 @@ func (r *reading) readLog(ctx context.Context, log *shippedLog, q Query, hostKey
 	changes.Distinguish(r.changes)
 }
 
-// readStretch adds the changes in a part of the log. It returns the time of the last write that it has read.
-func (r *reading) readStretch(ctx context.Context, s pitr.Stretch, b *base, q Query, hostKeys func() kube.Encryption) (end time.Time, _ error) {
+// isComplete reports whether a member could add neither content nor trust to the changes of a stretch.
+func isComplete(s pitr.Stretch, all []changes.Change) bool {
+	return s.Base.UntrustedSigner() == "" && !slices.ContainsFunc(all, func(c changes.Change) bool { return !c.Unknown.IsZero() })
+}
+
+// shippedFrom returns the entries of a stretch from an index on. After an error it returns none, and the member sends them.
+func shippedFrom(ctx context.Context, s pitr.Stretch, first uint64) changes.Shipped {
+	last, sum, err := s.LastEntry(ctx)
+	if err != nil {
+		return changes.Shipped{}
+	}
+	return changes.Shipped{First: first, Last: last, Sum: sum, At: s.To}
+}
+
+// readStretch adds the changes in a part of the log. It returns the time of the last write that it has read, and the
+// entry from which on it has left out no change, or 0. The backup may already include the first writes.
+func (r *reading) readStretch(ctx context.Context, s pitr.Stretch, b *base, q Query, hostKeys func() kube.Encryption) (end time.Time, known uint64, _ error) {
 	backupKeys := sync.OnceValue(func() kube.Encryption {
 		files, _ := b.vault.Bundle(ctx, b.backup) // without keys, the change says that it is unreadable
 		return files.Encryption()
@@ -90,6 +109,8 @@ func (r *reading) readStretch(ctx context.Context, s pitr.Stretch, b *base, q Qu
 		return hostKeys().Merge(backupKeys()).Decrypt(key, value)
 	}
 	tracker := changes.NewTracker(q.Scope, func(w walstream.Write) (changes.Prior, error) { return b.prior(ctx, w) })
+	pending := batch{query: q, into: r, decrypt: decrypt}
+	defer pending.flush()
 	var hasObjects, hasRoot bool
 	err := s.Each(ctx, func(c pitr.Change) error {
 		hasObjects, hasRoot = hasObjects || kube.IsObjectKey(c.Key), hasRoot || bytes.HasPrefix(c.Key, []byte(kube.Root))
@@ -101,15 +122,19 @@ func (r *reading) readStretch(ctx context.Context, s pitr.Stretch, b *base, q Qu
 		if end = c.At; tracker.Ranges > ranges {
 			r.noteRanges()
 		}
-		if tookEffect && !b.successor.lacks(ctx, w) {
-			r.add(changes.Interpret(w, decrypt, q.describes))
+		if known == 0 && c.RevisionBefore >= s.Base.Revision {
+			pending.flush()
+			known, r.beforeShipped = c.Index, len(r.changes)
+		}
+		if tookEffect && !b.successor.lacks(ctx, w) && pending.add(w) {
+			pending.flush()
 		}
 		return nil
 	})
 	if hasObjects && !hasRoot {
-		return time.Time{}, i18n.Errorf("its objects are under another --etcd-prefix than %s", kube.Root)
+		return time.Time{}, 0, i18n.Errorf("its objects are under another --etcd-prefix than %s", kube.Root)
 	}
-	return end, err
+	return end, known, err
 }
 
 func (r *reading) add(c changes.Change, isChange bool) {
