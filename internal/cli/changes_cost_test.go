@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -20,64 +19,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/kube/typed"
 	"github.com/salvor-project/salvor/internal/vault"
-	"github.com/salvor-project/salvor/test/measure"
 )
-
-// BenchmarkChanges lists the changes in a database of SALVOR_BENCH_MB with SALVOR_BENCH_WRITES writes after its
-// backup, and then with ten times as many. The default is an hour at 100 writes a second.
-func BenchmarkChanges(b *testing.B) {
-	size := func(name, byDefault string) int {
-		n, err := strconv.Atoi(cmp.Or(os.Getenv(name), byDefault))
-		check(b, err)
-		return n
-	}
-	k := newVaultFixture(b)
-	check(b, k.cluster.KillAll())
-	for _, m := range k.cluster.Config().Members {
-		check(b, k.cluster.Tune(m.Name, demo.Tuning{Quota: 16 << 30, NoFsync: true}))
-	}
-	check(b, k.cluster.Start(b.Context()))
-	s := newShippingFixture(k, func(c *cluster.Config) { c.Members = c.Members[:1] })
-	s.keepOnlyFirstMember() // the others would triple the time that the writes take
-	codec, err := typed.NewCodec()
-	check(b, err)
-	s.fill(codec, size("SALVOR_BENCH_MB", "2000"))
-	const workloads = 50
-	revisions, rounds := make([]int64, workloads), 0
-	advance := func(more int) { // of ten writes, one is a Deployment's status; of 10,000, one is an edit
-		inParallel(b, workloads, func(i int) (err error) {
-			for round := rounds; round < rounds+more && err == nil; round++ {
-				revisions[i], err = s.writeRound(codec, i, round, revisions[i])
-			}
-			return err
-		})
-		rounds += more
-	}
-	advance(1)
-	s.run(0)
-	s.waitIdle()
-	self, err := os.Executable()
-	check(b, err)
-	unit := size("SALVOR_BENCH_WRITES", "360000") / workloads / 10
-	for _, more := range []int{unit, 9 * unit} {
-		advance(more)
-		s.waitCurrent()
-		var out strings.Builder
-		list := exec.Command(self, "cluster", "changes", "-n", "shop", "--since", "24h", "--config", s.path("salvor.yaml"))
-		list.Env, list.Stdout = append(os.Environ(), faultsEnv+"={}"), &out
-		cost, err := measure.Run(list)
-		check(b, err)
-		if !strings.Contains(out.String(), "Read the shipped log") || !strings.Contains(out.String(), "changed Deployment") {
-			b.Fatalf("want edits from the shipped log, got:\n%s", &out)
-		}
-		b.Logf("%d writes: %+v", (rounds-1)*workloads*10, cost)
-	}
-}
 
 // Only a download of the whole backup needs the scratch directory.
 func TestIntegrationChangesAreReadThroughTheIndex(t *testing.T) {
@@ -127,22 +72,6 @@ func TestIntegrationChangesAreReadThroughTheIndex(t *testing.T) {
 	}
 	if out := list(t.TempDir()); !isComplete(out) {
 		t.Errorf("without the index, got:\n%s", out)
-	}
-}
-
-func (s *shippingFixture) keepOnlyFirstMember() {
-	ctx, first := s.t.Context(), s.cluster.Config().Members[0].Name
-	check(s.t, s.cluster.MoveLeader(ctx, first))
-	s.connect(first)
-	all, err := s.client.MemberList(ctx)
-	check(s.t, err)
-	for _, m := range all.Members {
-		if m.Name != first {
-			s.eventually(func() error { // etcd refuses until the members have been connected for a while
-				_, err := s.client.MemberRemove(ctx, m.ID)
-				return err
-			})
-		}
 	}
 }
 
