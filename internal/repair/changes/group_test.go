@@ -82,6 +82,14 @@ func TestClaimedTimeMustFitTheWrite(t *testing.T) {
 	}
 }
 
+func TestCreationTimeSetsAMembersClock(t *testing.T) {
+	var r memberReader
+	r.advance("/registry/namespaces/shop", []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"creationTimestamp":"2026-01-02T12:00:00Z"}}`), true)
+	if !r.now.Equal(noon) {
+		t.Errorf("got %s, want %s", r.now, noon)
+	}
+}
+
 func TestEditWithoutATraceStaysListed(t *testing.T) {
 	for age, isListed := range map[time.Duration]bool{time.Hour: true, time.Second: false} {
 		w := written("shop", "a", "", "kube-controller-manager", noon.Add(-age), noon, nil)

@@ -248,12 +248,13 @@ func (r *memberReader) readHistory(ctx context.Context) error {
 	return err
 }
 
-// advance sets the clock by a value, because etcd stores no times. The clock is a lower bound, so the time that an
-// object claims counts too.
+// advance sets the clock by a value, because etcd stores no times. The clock is a lower bound, so the times that an
+// object claims count too.
 func (r *memberReader) advance(key string, value []byte, creates bool) {
 	at, _ := deletions.WriteTime(key, value, creates)
 	if isTracked(key) && !isDerived(key, value) {
 		o, _ := kube.Decode(key, value)
+		r.setClock(o.Created)
 		at = o.Written
 	}
 	r.setClock(at)
