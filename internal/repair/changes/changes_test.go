@@ -69,6 +69,13 @@ func TestMergeKeepsTheOrderOfTheWrites(t *testing.T) {
 	}
 }
 
+func TestMergeKeepsTwoObjectsWithOneID(t *testing.T) {
+	of := func(name string) []Change { return []Change{{ID: "a", Object: worklist.Ref{Name: name}}} }
+	if got := Merge(of("web"), of("db")); len(got) != 2 {
+		t.Errorf("got %+v, want both", got)
+	}
+}
+
 func TestMergePrefersTheTrustedSource(t *testing.T) {
 	untrusted, unknown := []Change{{ID: "a", UntrustedSigner: "key"}}, []Change{{ID: "a", Unknown: i18n.Verbatim("compacted")}}
 	if got := Merge(untrusted, []Change{{ID: "a"}}); got[0].UntrustedSigner != "" {

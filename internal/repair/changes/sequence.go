@@ -13,11 +13,11 @@ import (
 func Merge(a, b []Change) (all []Change) {
 	inA, inB := byID(a), byID(b)
 	for len(a) > 0 && len(b) > 0 {
-		_, aIsShared := inB[a[0].ID]
-		_, bIsShared := inA[b[0].ID]
+		_, aIsShared := inB[a[0].identity()]
+		_, bIsShared := inA[b[0].identity()]
 		switch {
 		case aIsShared && bIsShared:
-			c, other := a[0], inB[a[0].ID]
+			c, other := a[0], inB[a[0].identity()]
 			if !c.Unknown.IsZero() || c.UntrustedSigner != "" && other.Unknown.IsZero() {
 				c = other
 			}
@@ -31,16 +31,19 @@ func Merge(a, b []Change) (all []Change) {
 	return slices.Concat(all, a, b)
 }
 
+// identity is the same for a change in two sources. In a long list, the IDs of two objects can be equal by chance.
+func (c Change) identity() string { return c.ID + " " + c.Object.Namespace + "/" + c.Object.Name }
+
 func byID(all []Change) map[string]Change {
 	index := make(map[string]Change, len(all))
 	for _, c := range all {
-		index[c.ID] = c
+		index[c.identity()] = c
 	}
 	return index
 }
 
 // Distinguish assigns another ID to a change whose ID a later one has too. That happens after a rewind, when a write
-// replaces the same revision as one that was taken away. all is oldest first.
+// replaces the same revision as one that was taken away, and by chance. all is oldest first.
 func Distinguish(all []Change) {
 	taken := map[string]bool{}
 	for i := range slices.Backward(all) {

@@ -78,7 +78,9 @@ func (r *reading) readLog(ctx context.Context, log *shippedLog, q Query, hostKey
 			r.sources = append(r.sources, Source{Kind: ShippedLog, From: s.From.UTC(), To: end.UTC()})
 		}
 	}
-	changes.Distinguish(r.changes)
+	if mayHaveRewind := len(all) > 1; mayHaveRewind { // otherwise the IDs must still match the member's
+		changes.Distinguish(r.changes)
+	}
 }
 
 // isComplete reports whether a member could add neither content nor trust to the changes of a stretch.
