@@ -79,12 +79,12 @@ release-test: release ## Install each file of a release and run the demo from it
 	test/release/install.sh dist
 
 # With CI=true, no result is taken from Go's cache, and a reporter fails the run if a test
-# was skipped for a reason that is not in .ci/skips.txt. GOGC speeds up the compiler and the linker.
-GO_TEST_FLAGS = -vet=off -timeout $(TEST_TIMEOUT) $(TEST_FLAGS)
+# was skipped for a reason that is not in .ci/skips.txt. GOGC speeds up the compiler and the linker, and the tests run without it.
+GO_TEST_FLAGS = -vet=off -exec 'env -u GOGC' -timeout $(TEST_TIMEOUT) $(TEST_FLAGS)
 ifeq ($(CI),true)
-GO_TEST = GOGC=400 $(GO) run -C tools ./testreport -dir .. -skips ../.ci/skips.txt -- $(GO) test -exec 'env -u GOGC' -count=1 -json $(GO_TEST_FLAGS)
+GO_TEST = GOGC=400 $(GO) run -C tools ./testreport -dir .. -skips ../.ci/skips.txt -- $(GO) test -count=1 -json $(GO_TEST_FLAGS)
 else
-GO_TEST = $(GO) test $(GO_TEST_FLAGS)
+GO_TEST = GOGC=400 $(GO) test $(GO_TEST_FLAGS)
 endif
 
 # Linking a test binary takes seconds, so each suite gets only the packages that have tests for it.
@@ -109,7 +109,7 @@ RACE_PKGS = $(addprefix ./internal/,daemon/... vault/crypt vault/raftlog vault/r
 RACE_VAULT_TESTS = Fanout|Stream|Watchdog|Slow|Hang|Fence|Throttle|ReadOnce
 # It includes the integration tests that need only etcd or S3. The others skip themselves.
 # By default, the detector delays the exit of every child process by a second.
-GO_TEST_RACE = SALVOR_INTEGRATION= CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 GOGC=400 $(GO) test -race -gcflags=all=-dwarf=false -exec 'env -u GOGC' -short -count=1 $(GO_TEST_FLAGS)
+GO_TEST_RACE = SALVOR_INTEGRATION= CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 GOGC=400 $(GO) test -race -gcflags=all=-dwarf=false -short -count=1 $(GO_TEST_FLAGS)
 
 .PHONY: test-race
 test-race: ## Run the tests of the concurrent packages with the race detector (a C compiler)
