@@ -76,7 +76,7 @@ func (d Diagnosis) UnreachedNote() i18n.Text {
 	if len(d.UnreachedNodes) == 0 {
 		return i18n.Text{}
 	}
-	return i18n.Textf("Not tested: traffic from other nodes to pods on %s. `salvor cluster verify --canary` tests the nodes in salvor.yaml.", view.FirstFew(d.UnreachedNodes))
+	return i18n.Textf("Not tested: traffic from other nodes to pods on %s. `salvor cluster verify --canary` tests it once, between the nodes in salvor.yaml.", view.FirstFew(d.UnreachedNodes))
 }
 
 // HowToObserve says how to find out an entry of Diagnosis.Unknown, or returns the zero Text.

@@ -66,7 +66,7 @@ func hostsWithoutNode(f cluster.Facts) (hosts []cluster.HostFacts, noneLeft bool
 	}
 	nodes := f.Hosts[i].Node.Objects.Value.Nodes
 	for _, h := range f.Hosts {
-		if h.Node.Objects.Value.Nodes = nodes; chain.DeletedNode(h) != "" { // a worker cannot list them
+		if h.Node.Objects = cluster.Is(cluster.APIObjects{Nodes: nodes}); chain.DeletedNode(h) != "" { // a worker cannot list them
 			hosts = append(hosts, h)
 		}
 	}

@@ -38,15 +38,18 @@ func checkRestorable(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 	if noQuorumLeft(d) {
 		return nil
 	}
+	lacksOnlyWALs := false
 	for _, m := range d.Members {
-		if m.State == cluster.StateUnknown && !f.IsGone(m.Host) {
+		if m.OnlyWALUnknown { // it serves nothing, and its files are set aside like any others
+			lacksOnlyWALs = true
+		} else if m.State == cluster.StateUnknown && !f.IsGone(m.Host) {
 			return i18n.Errorf("%w: member %s is unreachable and would keep the current data; restore access to %s, or power it off and pass it to --gone", ErrInsufficientFacts, m.Name, m.Host)
 		}
 	}
 	unlisted := slices.ContainsFunc(d.Findings, func(x rules.Finding) bool { return x.Code == rules.VoterNotConfigured })
 	// A quorum that Salvor cannot see would keep serving the old data.
 	hiddenQuorumPossible := d.Level.Availability == diagnose.TUnknown || d.Scenario == diagnose.Unreachable && !d.HasQuorum()
-	if unlisted || hiddenQuorumPossible {
+	if unlisted || hiddenQuorumPossible && !lacksOnlyWALs {
 		return WithSummary(ErrInsufficientFacts, d)
 	}
 	return nil

@@ -86,3 +86,21 @@ func TestRewindSaysWhereTheNewerDataStays(t *testing.T) {
 		}
 	}
 }
+
+// A WAL on a dead volume never becomes readable, so a source that the operator names must be accepted.
+func TestRestoreBesideAnUnreadWAL(t *testing.T) {
+	for source, w := range map[string]*stories.World{
+		theSnapshot:   stories.Serving().Gone("m2", "m3").Dead("m1").Snapshot(70),
+		"remains:m1":  stories.Serving().Gone("m2", "m3").Dead("m1"),
+		"survivor:m2": stories.Serving().Gone("m3").Dead("m1", "m2"),
+	} {
+		disk := &w.Member("m1").Disk.Value
+		disk.Log, disk.ClusterID, disk.MemberID = cluster.Unknown[cluster.Log]("input/output error"), cluster.Known[cluster.ID]{}, cluster.Known[cluster.ID]{}
+		if p, err := planFrom(w, source, func(c *plan.Choices) { c.Rewind = true }); err != nil || p.Loss.None() {
+			t.Errorf("%s: got %v and the loss %+v, want a plan that asks to accept a loss", source, err, p.Loss)
+		}
+		if p, err := planFrom(w, ""); err == nil && p.HasStep(action.KindSetAside) {
+			t.Errorf("beside %s: data is replaced although no source was named", source)
+		}
+	}
+}

@@ -28,6 +28,8 @@ type DiagnosisOutline struct {
 	LossMark Mark
 	// Changes lists what has changed on the nodes since they last worked.
 	Changes []ChangeOutline
+	// Unreached names the nodes whose pods no other node has reached.
+	Unreached string
 
 	Unknown, Allowed, Forbidden []string
 }
@@ -63,6 +65,9 @@ func OutlineDiagnosis(d diagnose.Diagnosis, f cluster.Facts, o Options) Diagnosi
 	b := newBriefDiagnosis(d, f)
 	out := DiagnosisOutline{Mark: levelMark(d), Scenario: o.incidentName(d), Summary: b.summary(o),
 		Unknown: o.condensed(d.Unknown, b.unknowns, o.unknown), Changes: o.outlineChanges(f, maxOutlineEvidence)}
+	if note := d.UnreachedNote(); !note.IsZero() {
+		out.Unreached = o.text(note)
+	}
 	if f.Config.Managed == nil {
 		out.Level = o.levelWords(d.Level)
 	}

@@ -9,6 +9,19 @@ import (
 
 // stateOf classifies a member. The first matching case decides, and missing facts lead to StateUnknown.
 func stateOf(v Cluster, m Member) cluster.State {
+	if v.OnlyWALUnknown(m) {
+		return cluster.StateUnknown
+	}
+	return stateApartFromWAL(v, m)
+}
+
+// OnlyWALUnknown reports whether a stopped member's WAL cannot be read while no quorum serves. It may have the last
+// writes, and may still complete a quorum.
+func (v Cluster) OnlyWALUnknown(m Member) bool {
+	return m.HasUnreadWAL() && !v.QuorumServing && stateApartFromWAL(v, m) == cluster.StateStopped
+}
+
+func stateApartFromWAL(v Cluster, m Member) cluster.State {
 	switch {
 	case m.HostGone && !v.QuorumServing:
 		return cluster.StateLost // while a quorum serves, no host needs to be given up
@@ -38,8 +51,6 @@ func stateOf(v Cluster, m Member) cluster.State {
 		return cluster.StateUnknown
 	case m.HasFatalDamage():
 		return cluster.StateDamaged
-	case m.HasUnreadWAL() && !v.QuorumServing:
-		return cluster.StateUnknown // it may have the last writes, and may still complete a quorum
 	}
 	return cluster.StateStopped
 }
