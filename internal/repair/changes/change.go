@@ -60,6 +60,8 @@ type Change struct {
 	batch string
 	// exact is true if At comes from the object.
 	exact bool
+	// wasSuperseded is true if a deleted object had the label with which Helm marks the record of an earlier revision.
+	wasSuperseded bool
 	// release is the Helm release that the object belongs to, if any.
 	release recreate.Release
 	// hint is set for a write that is no change, but explains others. Arrange removes it.
@@ -131,7 +133,7 @@ func (in interpreter) interpret(w Write) (Change, bool) {
 		c.Unknown = i18n.Textf("its earlier version is no longer in etcd's history")
 	}
 	if c.Action == Deleted {
-		c.batch = string(Deleted)
+		c.batch, c.wasSuperseded = string(Deleted), edit.Text(before, "metadata", "labels", "status") == "superseded"
 		return c, !isDerivedDeletion(recreate.Object{Ref: c.Object, Body: known}, in.ignored)
 	}
 	isChange := c.attribute(before, after, in)

@@ -18,9 +18,11 @@ func written(namespace, name, metadata, manager string, claimed, at time.Time, b
 	return Write{Key: "/registry/configmaps/" + namespace + "/" + name, Before: before, After: after, At: at}
 }
 
+// listOf returns the changes as a list has them, without their values.
 func listOf(writes ...Write) (all []Change) {
 	for _, w := range writes {
 		if c, isChange := Interpret(w, nil, nil); isChange {
+			c.DropValues()
 			all = append(all, c)
 		}
 	}

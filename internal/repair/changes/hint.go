@@ -75,7 +75,7 @@ func withoutPruning(all []Change) []Change {
 		if !isRecord || c.Action != Deleted {
 			continue
 		}
-		if before, _, _ := c.versions(); edit.Text(before, "metadata", "labels", "status") == "superseded" {
+		if c.wasSuperseded {
 			superseded[c.ID] = release
 		} else {
 			removals[release] = append(removals[release], c.At)
