@@ -128,11 +128,13 @@ func (r *reverter) undoEdit(c Change, before, after map[string]any) {
 	}
 	var blocked []fielddiff.Field
 	for _, f := range c.fields(before, after) {
+		if isRules(c.Object, f) {
+			r.undoRules(c, f)
+			continue
+		}
 		ok := false
 		if f.Fits(r.body) && !r.isChangedLater(f.Path) {
 			r.body, ok = f.Set(r.body)
-		} else if isRules(c.Object, f) {
-			r.body, ok = mergeRules(r.body, f)
 		}
 		if !ok && !f.IsDone(r.body) {
 			blocked = append(blocked, f)
