@@ -23,7 +23,7 @@ type base struct {
 	backup  backup.Candidate
 	scratch string
 	// successor is set if the stretch's timeline has ended.
-	successor recovered
+	successor *recovered
 	// indexed and db are both unset until the first value is needed.
 	indexed *backup.Indexed
 	db      *datadir.Lookup

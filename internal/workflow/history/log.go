@@ -79,6 +79,9 @@ func (r *reading) readLog(ctx context.Context, log *shippedLog, q Query, hostKey
 		}
 	}
 	if mayHaveRewind := len(all) > 1; mayHaveRewind { // otherwise the IDs must still match the member's
+		if recovery.err != nil {
+			r.note("cannot read the first backup after the recovery, so the changes that the recovery took away may be listed: %s", recovery.err)
+		}
 		changes.Distinguish(r.changes)
 	}
 }
