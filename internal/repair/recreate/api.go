@@ -17,8 +17,8 @@ type API struct {
 	served   cache[string, []client.Served]
 	groups   cache[string, []string]
 	webhooks cache[string, []map[string]any]
-	// claims has the PVCs of a namespace, for their owners.
-	claims cache[string, map[string]map[string]any]
+	// dependents has the PVCs and StatefulSets of a namespace, for their owners.
+	dependents cache[string, surroundings]
 }
 
 // NewAPI returns an API that uses c.

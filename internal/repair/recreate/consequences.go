@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"net/http"
 	"reflect"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
@@ -18,6 +20,8 @@ type Write struct {
 	Edit
 	// Recreates is true if the object is deleted and created again for that.
 	Recreates bool
+	// WithTarget is true if an autoscaler is created by the same plan as its StatefulSet.
+	WithTarget bool `json:"-"`
 }
 
 // AsWrite returns the write that makes the edit in a way: in place, by a deletion, or by a deletion and a creation.
@@ -30,6 +34,9 @@ func (w Write) changes(path ...string) bool {
 }
 
 func (w Write) deletes() bool { return w.To == nil || w.Recreates }
+
+// cascades reports whether the garbage collector deletes what the object owns.
+func (w Write) cascades() bool { return w.deletes() && !w.OrphansPods() }
 
 // StartsPods reports whether a workload gets new pods.
 func (w Write) StartsPods() bool {
@@ -49,8 +56,12 @@ func (w Write) OrphansPods() bool {
 
 // Destroys names the data that Kubernetes deletes because of a write, which no rollback brings back. It is zero if
 // there is none. Every writer of objects asks it. planned are the writes of autoscalers that will precede this one.
+// If the user may not read the objects that decide this, the write counts as a loss.
 func (a *API) Destroys(ctx context.Context, w Write, planned ...Write) (i18n.Text, error) {
 	near, err := a.surroundingsOf(ctx, w, planned)
+	if client.HasStatus(err, http.StatusForbidden) {
+		return i18n.Textf("any data that depends on %s (the check was refused: %s)", w.String(), i18n.ErrorText(err)), nil
+	}
 	if err != nil {
 		return i18n.Text{}, i18n.Errorf("check which data depends on %s: %w", w.Ref, err)
 	}
@@ -61,6 +72,8 @@ func (a *API) Destroys(ctx context.Context, w Write, planned ...Write) (i18n.Tex
 type surroundings struct {
 	// claims has PVCs by name: those in the object's namespace, or the one of a volume.
 	claims map[string]map[string]any
+	// sets has the metadata of the StatefulSets in a deleted object's namespace, if one of them owns a PVC.
+	sets []map[string]any
 	// pods are those of a StatefulSet's namespace, and autoscalers those that scale it.
 	pods        map[string]map[string]any
 	autoscalers []Write
@@ -69,7 +82,7 @@ type surroundings struct {
 }
 
 func (a *API) surroundingsOf(ctx context.Context, w Write, planned []Write) (near surroundings, err error) {
-	switch target, isAutoscaler := scaledSet(w); {
+	switch target, isAutoscaler := w.ScaledSet(); {
 	case isAutoscaler:
 		near.target.Ref = target
 		near.target.Body, _, err = a.Live(ctx, target)
@@ -78,16 +91,28 @@ func (a *API) surroundingsOf(ctx context.Context, w Write, planned []Write) (nea
 			near.claims = map[string]map[string]any{}
 			near.claims[claim.Name], _, err = a.Live(ctx, claim)
 		}
+	case w.cascades():
+		if w.Namespace != "" && !w.managesData() {
+			return a.dependents.get(w.Namespace, func() (surroundings, error) { return a.dependentsIn(ctx, w.Namespace) })
+		}
 	case w.Is("apps/StatefulSet") && deletesClaims(w.To, "whenScaled"):
 		var errs [3]error
 		near.claims, errs[0] = a.byName(ctx, w.Namespace, "persistentvolumeclaims")
 		near.pods, errs[1] = a.byName(ctx, w.Namespace, "pods")
 		near.autoscalers, errs[2] = a.autoscalersOf(ctx, w.Ref, planned)
 		err = cmp.Or(errs[:]...)
-	case w.deletes() && w.Namespace != "":
-		near.claims, err = a.claims.get(w.Namespace, func() (map[string]map[string]any, error) {
-			return a.byName(ctx, w.Namespace, "persistentvolumeclaims")
-		})
+	}
+	return near, err
+}
+
+// dependentsIn returns the objects of a namespace through which a deletion can reach data.
+func (a *API) dependentsIn(ctx context.Context, namespace string) (near surroundings, err error) {
+	near.claims, err = a.byName(ctx, namespace, "persistentvolumeclaims")
+	for _, claim := range near.claims {
+		if slices.ContainsFunc(edit.List(claim, "metadata", "ownerReferences"), func(owner any) bool { return edit.Text(owner, "kind") == "StatefulSet" }) {
+			near.sets, err = a.Metadata(ctx, worklist.Ref{Group: "apps", Version: "v1", Resource: "statefulsets", Namespace: namespace}.Collection())
+			break
+		}
 	}
 	return near, err
 }
@@ -103,12 +128,9 @@ func (a *API) byName(ctx context.Context, namespace, resource string) (map[strin
 }
 
 func (w Write) destroys(near surroundings) i18n.Text {
-	if w.deletes() {
-		if data := w.deletedWith(near); !data.IsZero() || !w.OrphansPods() {
-			return data
-		}
-	}
 	switch {
+	case w.cascades():
+		return w.deletedWith(near)
 	case w.Is("apps/StatefulSet"):
 		return w.scaledAway(near)
 	case near.target.Body != nil:
@@ -140,17 +162,33 @@ func isUnused(volume map[string]any, near surroundings) bool {
 	return Terminating(claim) || uid != edit.Text(volume, "spec", "claimRef", "uid")
 }
 
-// deletedWith names the data that goes with an object. The operator of a custom resource may delete the volumes
-// and databases that it manages, and the garbage collector deletes the PVCs that an object owns.
+// managesData reports whether a deleted object may take data with it, whatever it owns. The operator of a custom
+// resource may delete the volumes and databases that it manages.
+func (w Write) managesData() bool {
+	return w.HoldsData() || w.Custom() || deletesClaims(w.From, "whenDeleted")
+}
+
+// deletedWith names the data that goes with an object. The garbage collector deletes the PVCs that it owns, and those
+// that its StatefulSets own under whenDeleted: Delete.
 func (w Write) deletedWith(near surroundings) i18n.Text {
-	if w.HoldsData() || w.Custom() || deletesClaims(w.From, "whenDeleted") {
+	if w.managesData() {
 		return i18n.Textf("%s with any data that it holds or manages", w.String())
 	}
 	uid, _ := Identity(w.From)
-	owned := slices.DeleteFunc(slices.Sorted(maps.Keys(near.claims)), func(name string) bool {
-		return edit.Get(near.claims[name], "metadata", "ownerReferences", "uid="+uid) == nil
-	})
+	deleted := []string{uid}
+	for i := 0; i < len(deleted); i++ {
+		for _, set := range near.sets {
+			if uid, _ := Identity(set); hasOwnerUID(set, deleted[i]) && !slices.Contains(deleted, uid) {
+				deleted = append(deleted, uid)
+			}
+		}
+	}
+	owned := slices.DeleteFunc(slices.Sorted(maps.Keys(near.claims)), func(name string) bool { return !hasOwnerUID(near.claims[name], deleted...) })
 	return claimsOf(w.Ref, owned)
+}
+
+func hasOwnerUID(o map[string]any, uids ...string) bool {
+	return slices.ContainsFunc(edit.List(o, "metadata", "ownerReferences"), func(owner any) bool { return slices.Contains(uids, edit.Text(owner, "uid")) })
 }
 
 func intAt(body map[string]any, path ...string) int {

@@ -41,6 +41,7 @@ func (w Write) scaledAway(near surroundings) i18n.Text {
 	wanted := wantedOrdinals(w.To)
 	kept := wanted
 	for _, autoscaler := range near.autoscalers {
+		autoscaler.WithTarget = w.From == nil && autoscaler.From == nil
 		kept.count = min(kept.count, autoscaler.fewestReplicas())
 	}
 	lost := claimsOutside(Object{Ref: w.Ref, Body: w.From}, kept)
@@ -97,8 +98,8 @@ func claimsOf(owner worklist.Ref, names []string) i18n.Text {
 	return i18n.Textf("the PVCs %s of %s", strings.Join(names, ", "), owner.String())
 }
 
-// scaledSet returns the StatefulSet that an autoscaler scales after a write. It returns false for any other object.
-func scaledSet(w Write) (worklist.Ref, bool) {
+// ScaledSet returns the StatefulSet that an autoscaler scales after a write. It returns false for any other object.
+func (w Write) ScaledSet() (worklist.Ref, bool) {
 	name := edit.Text(w.To, "spec", "scaleTargetRef", "name")
 	set := worklist.Ref{Group: "apps", Version: "v1", Resource: "statefulsets", Kind: "StatefulSet", Namespace: w.Namespace, Name: name}
 	return set, w.Is("autoscaling/HorizontalPodAutoscaler") && isSetScaler(w.To)
@@ -109,7 +110,8 @@ func isSetScaler(autoscaler map[string]any) bool {
 }
 
 // fewestReplicas returns how far an autoscaler may scale down because of a write. Its maximum applies at once. The
-// load is unknown, so a lower minimum or any other new setting may lead to the minimum.
+// load is unknown, so a lower minimum or any other new setting may lead to the minimum. An autoscaler that comes back
+// together with its target only restores the former state.
 func (w Write) fewestReplicas() int {
 	settings := func(autoscaler map[string]any) map[string]any {
 		spec := copyOf(edit.Map(autoscaler, "spec"))
@@ -118,7 +120,8 @@ func (w Write) fewestReplicas() int {
 		return spec
 	}
 	minimum := intAt(w.To, "spec", "minReplicas")
-	if w.From == nil || minimum < intAt(w.From, "spec", "minReplicas") || !reflect.DeepEqual(settings(w.From), settings(w.To)) {
+	hasNewSettings := w.From == nil || minimum < intAt(w.From, "spec", "minReplicas") || !reflect.DeepEqual(settings(w.From), settings(w.To))
+	if hasNewSettings && !w.WithTarget {
 		return minimum
 	}
 	return intAt(w.To, "spec", "maxReplicas")
@@ -136,7 +139,7 @@ func (a *API) autoscalersOf(ctx context.Context, set worklist.Ref, planned []Wri
 		}
 	}
 	return slices.DeleteFunc(all, func(w Write) bool {
-		target, scalesOne := scaledSet(w)
+		target, scalesOne := w.ScaledSet()
 		return !scalesOne || target.ID() != set.ID()
 	}), err
 }

@@ -2,9 +2,14 @@ package recreate
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
@@ -79,6 +84,16 @@ func TestConsequencesOfOtherObjects(t *testing.T) {
 	orphans := surroundings{claims: map[string]map[string]any{"data-db-1": {}, "data-db-2": {}}, pods: map[string]map[string]any{"db-1": {}}}
 	reclaim := Write{Ref: worklist.Ref{Kind: "PersistentVolume"}, Edit: Edit{volume("Retain"), volume("Delete")}}
 	deletion := Write{Ref: worklist.Ref{Kind: "Pod", Name: "job"}, Edit: Edit{From: body(`{"metadata": {"uid": "7"}}`)}}
+	throughSet := func(owner string) surroundings {
+		near := claim(`"ownerReferences": [{"uid": "9"}]`)
+		near.sets = []map[string]any{body(`{"metadata": {"uid": "9", "ownerReferences": [{"uid": %q}]}}`, owner)}
+		return near
+	}
+	withTarget := func(to map[string]any) Write { return Write{Edit: Edit{To: to}, WithTarget: true} }
+	recreation := func(service string) Write {
+		const spec = `{"spec": {"serviceName": %q, "persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Delete"}}}`
+		return Write{Ref: db, Edit: Edit{body(spec, "db"), body(spec, service)}, Recreates: true}
+	}
 	for name, c := range map[string]struct {
 		w        Write
 		near     surroundings
@@ -101,7 +116,39 @@ func TestConsequencesOfOtherObjects(t *testing.T) {
 		"another PVC of that name":    {reclaim, claim(`"uid": "2"`), "the disk"},
 		"the owner of a PVC":          {deletion, claim(`"ownerReferences": [{"uid": "7"}]`), "PVCs data of Pod job"},
 		"the neighbor of a PVC":       {deletion, claim(`"ownerReferences": [{"uid": "8"}]`), ""},
+		"the owner of a set":          {deletion, throughSet("7"), "PVCs data of Pod job"},
+		"the neighbor of a set":       {deletion, throughSet("8"), ""},
+		"a set with its autoscaler":   {scale(nil, set(3, "Delete")), under(nil, limits(1, 5, 50)), ""},
+		"a set above its maximum":     {scale(nil, set(3, "Delete")), under(nil, limits(1, 1, 50)), "PVCs data-db-1 of"},
+		"a set with an edited one":    {scale(nil, set(3, "Delete")), under(limits(3, 5, 50), limits(1, 5, 50)), "PVCs data-db-1 of"},
+		"an edit with a new one":      {scale(set(3, "Retain"), set(3, "Delete")), under(nil, limits(2, 5, 50)), "PVCs data-db-2 of"},
+		"an autoscaler after its set": {withTarget(limits(1, 5, 50)), three, ""},
+		"a low maximum after its set": {withTarget(limits(1, 2, 50)), three, "PVCs data-db-2 of"},
+		"an orphaning recreation":     {recreation("db"), surroundings{}, ""},
+		"a cascading recreation":      {recreation("other"), surroundings{}, "any data"},
 	} {
 		wantDestroyed(t, name, c.w, c.near, c.destroys)
+	}
+}
+
+func TestRefusedCheckIsAPossibleLoss(t *testing.T) {
+	for status, isLoss := range map[int]bool{http.StatusForbidden: true, http.StatusBadRequest: false} {
+		server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
+		t.Cleanup(server.Close)
+		path := filepath.Join(t.TempDir(), "kubeconfig")
+		config := fmt.Appendf(nil, `{"apiVersion": "v1", "kind": "Config", "current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
+			"clusters": [{"name": "a", "cluster": {"server": %q, "insecure-skip-tls-verify": true}}], "users": [{"name": "a", "user": {"token": "test"}}]}`, server.URL)
+		if err := os.WriteFile(path, config, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c, err := client.Open(path, server.URL)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(c.Close)
+		data, err := NewAPI(c).Destroys(t.Context(), Write{Ref: worklist.Ref{Kind: "ConfigMap", Namespace: "shop", Name: "a"}})
+		if (err == nil) != isLoss || strings.Contains(data.String(), "any data that depends on ConfigMap shop/a") != isLoss {
+			t.Errorf("status %d: got %q, %v", status, data, err)
+		}
 	}
 }

@@ -67,11 +67,14 @@ func (m *creator) editOne(ctx context.Context, i worklist.Item) error {
 // pods on a ConfigMap or Secret that could not be reverted.
 func (m *creator) checkConsequences(ctx context.Context, i worklist.Item, live, body map[string]any) error {
 	w := recreate.Edit{From: live, To: body}.AsWrite(i.Ref, i.Change)
+	set, withTarget := m.createdTarget(w)
+	w.WithTarget = withTarget
+	isShown := i.Destroys || set.Destroys // the plan names such an autoscaler's loss with its StatefulSet
 	data, err := m.api.Destroys(ctx, w)
 	switch {
 	case err != nil:
 		return err
-	case !data.IsZero() && !i.Destroys:
+	case !data.IsZero() && !isShown:
 		return rejectf(http.StatusBadRequest, "it would now delete %s, which the plan has not shown: make a new plan", data)
 	case live == nil || !w.StartsPods(): // load has checked what a new object needs
 		return nil
@@ -82,6 +85,20 @@ func (m *creator) checkConsequences(ctx context.Context, i worklist.Item, live, 
 		}
 	}
 	return nil
+}
+
+// createdTarget returns the StatefulSet of a new autoscaler, if this plan has already created it.
+func (m *creator) createdTarget(w recreate.Write) (worklist.Item, bool) {
+	target, isAutoscaler := w.ScaledSet()
+	if !isAutoscaler || w.From != nil {
+		return worklist.Item{}, false
+	}
+	for _, i := range m.Objects {
+		if i.ID() == target.ID() && i.Change == worklist.Created && m.log.has(i.Ref) {
+			return i, true
+		}
+	}
+	return worklist.Item{}, false
 }
 
 // checkAdmitted postpones an edit while the API server drops or resets its fields. The plan could not test that if it
@@ -142,6 +159,7 @@ const deletionTimeout = 2 * time.Minute
 // swap deletes an object if it still exists, and creates another of the same name. former may be nil.
 func (m *creator) swap(ctx context.Context, i worklist.Item, former, body map[string]any) (map[string]any, error) {
 	formerUID, _ := recreate.Identity(former)
+	begun := time.Now()
 	for range wait.UpTo(ctx, deletionTimeout, 100*time.Millisecond) {
 		live, found, err := m.api.Live(ctx, i.Ref)
 		switch uid, _ := recreate.Identity(live); {
@@ -149,6 +167,9 @@ func (m *creator) swap(ctx context.Context, i worklist.Item, former, body map[st
 		case !found:
 			return m.createAgain(ctx, i, body)
 		case recreate.Terminating(live):
+			if uid == formerUID && awaitsOrphaning(i.Ref, live) && time.Since(begun) > collectorTimeout {
+				err = m.finishOrphaning(ctx, i.Ref, live)
+			}
 		case uid == formerUID:
 			err = m.makeWay(ctx, recreate.Edit{From: live, To: body}.AsWrite(i.Ref, worklist.Recreated))
 		case m.wrote(live):

@@ -1,0 +1,72 @@
+package apiwrite
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
+)
+
+const (
+	// orphanFinalizer keeps an object until the garbage collector has released its dependents.
+	orphanFinalizer = "orphan"
+	// collectorTimeout is how long the garbage collector gets for that. It goes first, because it knows the
+	// dependents of all kinds.
+	collectorTimeout = 5 * time.Second
+)
+
+func awaitsOrphaning(r worklist.Ref, live map[string]any) bool {
+	return r.Is("apps/StatefulSet") && slices.Contains(edit.List(live, "metadata", "finalizers"), any(orphanFinalizer))
+}
+
+// finishOrphaning does the work of a garbage collector that is down or in quarantine. It releases the dependents of a
+// deleted StatefulSet, which adopts none any more, and then removes its finalizer. If another client writes one of these
+// objects meanwhile, the finalizer stays for the next call.
+func (m *creator) finishOrphaning(ctx context.Context, r worklist.Ref, set map[string]any) error {
+	uid, _ := recreate.Identity(set)
+	err := m.releaseDependents(ctx, r.Namespace, uid)
+	if err == nil {
+		err = m.removeFromMetadata(ctx, r, set, "finalizers", func(name any) bool { return name == orphanFinalizer })
+	}
+	if client.HasStatus(err, http.StatusConflict) {
+		return nil
+	}
+	return err
+}
+
+// releaseDependents removes the references to a StatefulSet from the kinds of objects that its controller creates.
+func (m *creator) releaseDependents(ctx context.Context, namespace, uid string) error {
+	for _, r := range []worklist.Ref{{Resource: "persistentvolumeclaims"}, {Resource: "pods"}, {Group: "apps", Resource: "controllerrevisions"}} {
+		r.Version, r.Namespace = "v1", namespace
+		all, err := m.api.Metadata(ctx, r.Collection())
+		if err != nil {
+			return err
+		}
+		for _, o := range all {
+			r.Name = edit.Text(o, "metadata", "name")
+			if err := m.removeFromMetadata(ctx, r, o, "ownerReferences", func(owner any) bool { return edit.Text(owner, "uid") == uid }); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// removeFromMetadata removes the matching items of a list. It fails with a conflict if the object has changed since it was read.
+func (m *creator) removeFromMetadata(ctx context.Context, r worklist.Ref, o map[string]any, list string, matches func(any) bool) error {
+	items := edit.List(o, "metadata", list)
+	if !slices.ContainsFunc(items, matches) {
+		return nil
+	}
+	_, version := recreate.Identity(o)
+	patch := edit.Object{"metadata": edit.Object{"resourceVersion": version, list: slices.DeleteFunc(slices.Clone(items), matches)}}
+	if _, err := m.api.Do(ctx, http.MethodPatch, r.Path(), patch, nil); !client.HasStatus(err, http.StatusNotFound) {
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,92 @@
+package apiwrite
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
+	"github.com/salvor-project/salvor/test/apiserver"
+)
+
+const (
+	podSpec   = `{"containers": [{"name": "main", "image": "good"}]}`
+	claimSpec = `{"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}`
+	setSpec   = `"spec": {"replicas": 3, "serviceName": "db", "selector": {"matchLabels": {"app": "db"}},
+		"persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete", "whenDeleted": "Delete"},
+		"template": {"metadata": {"labels": {"app": "db"}}, "spec": ` + podSpec + `},
+		"volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": ` + claimSpec + `}]}`
+)
+
+func database() worklist.Ref {
+	return ref("apps", "v1", "statefulsets", "StatefulSet", "default", "db")
+}
+
+func withoutControllers(t *testing.T) *cluster {
+	t.Helper()
+	dir := t.TempDir()
+	return &cluster{t, apiserver.Start(t).Client(t), worklist.Work{From: filepath.Join(dir, "from"), Aside: filepath.Join(dir, "aside"), Manager: "salvor-test"}}
+}
+
+func (c *cluster) parse(members string) fields {
+	c.Helper()
+	body, err := recreate.Decode([]byte("{" + members + "}"))
+	c.must(err)
+	return body
+}
+
+func (c *cluster) createOwned(r worklist.Ref, members string, owners ...any) fields {
+	c.Helper()
+	body := c.parse(members)
+	body["apiVersion"], body["kind"], body["metadata"] = r.APIVersion(), r.Kind, fields{"name": r.Name, "ownerReferences": owners}
+	created, _, err := c.Create(c.Context(), r.Collection(), body, client.WriteOptions{Manager: "people"})
+	c.must(err)
+	return created
+}
+
+func TestIntegrationRecreationNeedsNoGarbageCollector(t *testing.T) {
+	t.Parallel()
+	c := withoutControllers(t)
+	former := c.createOwned(database(), setSpec)
+	uid, _ := recreate.Identity(former)
+	account := ref("", "v1", "serviceaccounts", "ServiceAccount", "default", "default")
+	if _, exists := c.there(account); !exists {
+		c.createOwned(account, "")
+	}
+	dependents := map[worklist.Ref]string{
+		ref("", "v1", "pods", "Pod", "default", "db-0"):                                          `"spec": ` + podSpec,
+		ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "default", "data-db-0"): `"spec": ` + claimSpec,
+		ref("apps", "v1", "controllerrevisions", "ControllerRevision", "default", "db-1"):        `"revision": 1, "data": {}`,
+	}
+	for r, members := range dependents {
+		c.createOwned(r, members, fields{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": uid},
+			fields{"apiVersion": "v1", "kind": "ConfigMap", "name": "other", "uid": "other"})
+	}
+	wanted, _ := c.there(database())
+	edit.Map(wanted, "spec")["podManagementPolicy"] = "Parallel"
+	c.add(worklist.Recreated, database(), recreate.Edit{From: former, To: wanted}.Content())
+	_, err := Create(t.Context(), c.Client, c.Work, func(int) {})
+	c.must(err)
+	if set, exists := c.there(database()); !exists || edit.Text(set, "spec", "podManagementPolicy") != "Parallel" {
+		t.Errorf("got %v, want the new StatefulSet", set)
+	}
+	for r := range dependents {
+		o, _ := c.there(r)
+		if owners := edit.List(o, "metadata", "ownerReferences"); len(owners) != 1 || edit.Text(owners[0], "uid") != "other" {
+			t.Errorf("%s has the owners %v, want only the other one", r, owners)
+		}
+	}
+}
+
+// That is the order if the autoscaler was rejected at first.
+func TestIntegrationAutoscalerMayFollowItsStatefulSet(t *testing.T) {
+	t.Parallel()
+	c := withoutControllers(t)
+	c.add(worklist.Created, database(), c.parse(setSpec))
+	c.add(worklist.Created, ref("autoscaling", "v1", "horizontalpodautoscalers", "HorizontalPodAutoscaler", "default", "db"),
+		c.parse(`"spec": {"minReplicas": 1, "maxReplicas": 5, "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db"}}`))
+	_, err := Create(t.Context(), c.Client, c.Work, func(int) {})
+	c.must(err)
+}
