@@ -90,3 +90,23 @@ func TestIntegrationAutoscalerMayFollowItsStatefulSet(t *testing.T) {
 	_, err := Create(t.Context(), c.Client, c.Work, func(int) {})
 	c.must(err)
 }
+
+// The garbage collector would delete the StatefulSet with its owner, and its PVCs with it.
+func TestIntegrationRollbackLeavesTheOwnerOfWhatItLeaves(t *testing.T) {
+	t.Parallel()
+	c, owner := withoutControllers(t), ref("", "v1", "configmaps", "ConfigMap", "default", "release")
+	c.add(worklist.Created, owner, c.parse(`"data": {}`))
+	c.add(worklist.Created, database(), c.parse(setSpec))
+	_, err := Create(t.Context(), c.Client, c.Work, func(int) {})
+	c.must(err)
+	created, _ := c.there(owner)
+	set, _ := c.there(database())
+	uid, _ := recreate.Identity(created)
+	edit.Map(set, "metadata")["ownerReferences"] = []any{fields{"apiVersion": "v1", "kind": "ConfigMap", "name": owner.Name, "uid": uid}}
+	_, _, err = c.Replace(t.Context(), database().Path(), set, client.WriteOptions{Manager: "people"})
+	c.must(err)
+	result, err := Undo(t.Context(), c.Client, c.Work, func(int) {})
+	if _, exists := c.there(owner); err != nil || !exists || len(result.Left) != 2 {
+		t.Errorf("got %+v and %v, want both objects to stay", result, err)
+	}
+}

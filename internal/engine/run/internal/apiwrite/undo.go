@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
@@ -28,8 +29,8 @@ func (t *UndoResult) leave(why i18n.Text) {
 }
 
 // Undo deletes the objects that Create created and restores those that it replaced, in reverse
-// order. It leaves an object that another client has changed since, and a namespace or CRD that
-// contains other objects. It is idempotent.
+// order. It leaves an object that another client has changed since, the owner of an object that it leaves, and a
+// namespace or CRD that contains other objects. It is idempotent.
 func Undo(ctx context.Context, c *client.Client, w worklist.Work, count func(int)) (UndoResult, error) {
 	log, err := readWriteLog(w.Aside)
 	if err != nil {
@@ -44,7 +45,7 @@ func Undo(ctx context.Context, c *client.Client, w worklist.Work, count func(int
 		result.leave(i18n.Textf("all recreated objects: their previous state is unknown, because %s is missing", w.Aside))
 		return result, nil
 	}
-	b := undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: log}}
+	b := undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: log}, keptUnder: map[string]worklist.Ref{}}
 	for k, i := range slices.Backward(w.Objects) {
 		if err := b.undoOne(ctx, i); err != nil {
 			return b.result, errors.Join(i18n.Errorf("roll back %s: %w", i.Ref, err), log.close())
@@ -60,6 +61,8 @@ type undoer struct {
 	// dryRun only checks whether there is anything to undo, and sets foundWork if so.
 	dryRun    bool
 	foundWork bool
+	// keptUnder has an object that stays by the UID of its owner, whose deletion would take it along.
+	keptUnder map[string]worklist.Ref
 }
 
 // NeedsUndo reports whether any object still exists as Create wrote it. If none does, the
@@ -69,7 +72,7 @@ func NeedsUndo(ctx context.Context, c *client.Client, w worklist.Work) (bool, Un
 	if err != nil {
 		return false, UndoResult{}, err
 	}
-	b := undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: log}, dryRun: true}
+	b := undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: log}, keptUnder: map[string]worklist.Ref{}, dryRun: true}
 	for _, i := range slices.Backward(w.Objects) {
 		if err := b.undoOne(ctx, i); err != nil || b.foundWork {
 			return b.foundWork, UndoResult{}, err
@@ -135,11 +138,15 @@ func (b *undoer) tryUndo(ctx context.Context, i worklist.Item) (hasChanged bool,
 
 // keep records why an object is left as it is. A pause is left too, because its dependents may be gone now.
 func (b *undoer) keep(r worklist.Ref, live map[string]any, why i18n.Text) {
-	switch {
-	case why.IsZero():
-	case recreate.IsPausedUntilRestored(live):
+	if why.IsZero() {
+		return
+	}
+	for _, owner := range edit.List(live, "metadata", "ownerReferences") {
+		b.keptUnder[edit.Text(owner, "uid")] = r
+	}
+	if recreate.IsPausedUntilRestored(live) {
 		b.result.leave(i18n.Textf("%s: %s, and it is still paused", r.String(), why))
-	default:
+	} else {
 		b.result.leave(i18n.Textf("%s: %s", r.String(), why))
 	}
 }
@@ -177,6 +184,7 @@ func (b *undoer) isRestored(n Record, live map[string]any) (bool, error) {
 func (b *undoer) reasonToKeep(ctx context.Context, n Record, live map[string]any) (i18n.Text, error) {
 	uid, _ := recreate.Identity(live)
 	mark, err := recreate.Fingerprint(n.Ref, live)
+	dependent, ownsKept := b.keptUnder[uid]
 	switch {
 	case err != nil:
 		return i18n.Text{}, err
@@ -184,6 +192,8 @@ func (b *undoer) reasonToKeep(ctx context.Context, n Record, live map[string]any
 		return i18n.Textf("it has since been deleted and created again"), nil
 	case mark != n.Fingerprint:
 		return i18n.Textf("it has since been modified"), nil
+	case ownsKept && !n.Replaced:
+		return i18n.Textf("the rollback would delete %s", dependent.String()), nil
 	case n.Is("apps/StatefulSet") && !n.Replaced:
 		return b.wouldDelete(ctx, recreate.Edit{From: live}.AsWrite(n.Ref, worklist.Removed))
 	case n.Replaced:
