@@ -82,7 +82,7 @@ func TestEngineFollowsPipeline(t *testing.T) {
 func TestPurePackagesImportOnlyPurePackages(t *testing.T) {
 	pure := []string{
 		"internal/base/choice", "internal/base/cluster", "internal/base/cmdline", "internal/base/cron", "internal/base/i18n",
-		"internal/base/redact", "internal/base/substring", "internal/base/verdict", "internal/host/logscan",
+		"internal/base/i18n/zh", "internal/base/redact", "internal/base/substring", "internal/base/verdict", "internal/host/logscan",
 		"internal/engine/diagnose", "internal/engine/diagnose/chain", "internal/engine/diagnose/rules", "internal/engine/diagnose/selection",
 		"internal/engine/diagnose/internal/history", "internal/engine/diagnose/internal/view", "internal/engine/diagnose/upgrade",
 		"internal/vault/catalog", "internal/vault/retention", "internal/vault/target",
