@@ -30,7 +30,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 			state = cluster.StateHeld
 		}
 		d.Members = append(d.Members, MemberState{Name: m.Config.Name, Host: m.Config.Host, State: state, Embedded: m.Config.Embedded(),
-			Outvoted: selection.Outvoted(v, m, conflicts), OnlyWALUnknown: v.OnlyWALUnknown(m), OldPeerURLs: v.OldPeerURLs(m)})
+			Outvoted: selection.Outvoted(v, m, conflicts), UnknownButSilent: v.IsUnknownButSilent(m), OldPeerURLs: v.OldPeerURLs(m)})
 	}
 	d.Unknown = append(failedObservations(v, d.Findings), uncomparedSnapshots(v)...)
 	d.Unknown = append(d.Unknown, f.Compared.Failed...)

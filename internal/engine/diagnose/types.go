@@ -275,8 +275,8 @@ type MemberState struct {
 	// Outvoted is true if it serves other data than all the others, which are a quorum, share
 	// one complete raft log, and were not restored without it.
 	Outvoted bool `json:"outvoted,omitempty"`
-	// OnlyWALUnknown is true if its state is unknown only because its WAL cannot be read. It is known to be stopped.
-	OnlyWALUnknown bool `json:"-"`
+	// UnknownButSilent is true if only its WAL cannot be read, and neither it nor its peers can be serving unseen.
+	UnknownButSilent bool `json:"-"`
 	// OldPeerURLs are the peer URLs that the member list still has for a member that has moved.
 	OldPeerURLs []string `json:"oldPeerURLs,omitempty"`
 }

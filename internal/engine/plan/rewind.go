@@ -40,7 +40,7 @@ func checkRestorable(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 	}
 	lacksOnlyWALs := false
 	for _, m := range d.Members {
-		if m.OnlyWALUnknown { // it serves nothing, and its files are set aside like any others
+		if m.UnknownButSilent { // its files are set aside like any others
 			lacksOnlyWALs = true
 		} else if m.State == cluster.StateUnknown && !f.IsGone(m.Host) {
 			return i18n.Errorf("%w: member %s is unreachable and would keep the current data; restore access to %s, or power it off and pass it to --gone", ErrInsufficientFacts, m.Name, m.Host)

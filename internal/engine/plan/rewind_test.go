@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -101,6 +102,10 @@ func TestRestoreBesideAnUnreadWAL(t *testing.T) {
 		}
 		if p, err := planFrom(w, ""); err == nil && p.HasStep(action.KindSetAside) {
 			t.Errorf("beside %s: data is replaced although no source was named", source)
+		}
+		disk.DB.Value.Members = append(slices.Clip(disk.DB.Value.Members), cluster.MemberEntry{ID: 4, Name: "m4", PeerURLs: []string{"https://m4:2380"}})
+		if _, err := planFrom(w, source, func(c *plan.Choices) { c.Rewind = true }); err == nil {
+			t.Errorf("%s: got a plan, although the db lists a voter that may be serving", source)
 		}
 	}
 }

@@ -9,16 +9,22 @@ import (
 
 // stateOf classifies a member. The first matching case decides, and missing facts lead to StateUnknown.
 func stateOf(v Cluster, m Member) cluster.State {
-	if v.OnlyWALUnknown(m) {
+	if v.onlyWALUnknown(m) {
 		return cluster.StateUnknown
 	}
 	return stateApartFromWAL(v, m)
 }
 
-// OnlyWALUnknown reports whether a stopped member's WAL cannot be read while no quorum serves. It may have the last
+// onlyWALUnknown reports whether a stopped member's WAL cannot be read while no quorum serves. It may have the last
 // writes, and may still complete a quorum.
-func (v Cluster) OnlyWALUnknown(m Member) bool {
+func (v Cluster) onlyWALUnknown(m Member) bool {
 	return m.HasUnreadWAL() && !v.QuorumServing && stateApartFromWAL(v, m) == cluster.StateStopped
+}
+
+// IsUnknownButSilent reports whether only a member's WAL is unknown, and neither it nor its peers can be serving unseen.
+func (v Cluster) IsUnknownButSilent(m Member) bool {
+	isUnlistedVoter := func(e cluster.MemberEntry) bool { return !e.Learner && !isConfigured(v, e) }
+	return v.onlyWALUnknown(m) && !v.QuorumMayBeServing() && !slices.ContainsFunc(m.MemberList(), isUnlistedVoter)
 }
 
 func stateApartFromWAL(v Cluster, m Member) cluster.State {
