@@ -19,12 +19,14 @@ const (
 	provenAfter = time.Hour
 )
 
-// lastWorked returns when an agent last saw the link work, or the zero time. A node on which it still works
-// proves nothing, because a change may have broken it only for the others.
+// lastWorked returns when an agent last saw the link work on a node where it now fails, or the zero time. Other nodes
+// prove nothing, because a change can break a link for some nodes only.
 func (q Question) lastWorked() (at time.Time) {
-	for _, h := range q.Facts.Hosts {
-		worksNow := func(n chain.Node) bool { return n.Host == h.Name && chain.AnyWorks([]chain.Node{n}, q.Link.Name) }
-		if !slices.ContainsFunc(q.Chain, worksNow) {
+	fails := func(l chain.Link) bool {
+		return l.Name == q.Link.Name && (l.State == chain.Broken || l.State == chain.Blocked)
+	}
+	for _, n := range q.Chain {
+		if h, found := q.Facts.Host(n.Host); found && slices.ContainsFunc(n.Links, fails) {
 			at = later(at, h.Node.Setup.Value.Worked[q.Link.Name])
 		}
 	}

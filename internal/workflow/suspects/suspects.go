@@ -78,9 +78,11 @@ func (q Question) search(ctx context.Context, fleet *rpc.Fleet, api *rpc.Host, f
 		return Result{}, f.err
 	}
 	var chosen hypothesis
+	if slices.ContainsFunc(likely, func(h hypothesis) bool { return h.isBlamed && h.needsPerson }) { // guessing is pointless
+		likely = slices.DeleteFunc(likely, func(h hypothesis) bool { return !h.isBlamed })
+	}
 	if q.MayUndo {
-		isKnown := slices.ContainsFunc(likely, func(h hypothesis) bool { return h.isBlamed && h.needsPerson }) // so guessing is pointless
-		safe := slices.DeleteFunc(slices.Clone(likely), func(h hypothesis) bool { return h.needsPerson || isKnown && !h.isBlamed })
+		safe := slices.DeleteFunc(slices.Clone(likely), func(h hypothesis) bool { return h.needsPerson })
 		if chosen, r.Preview, err = q.firstToTry(ctx, fleet, l.Changes, safe); err != nil {
 			return Result{}, err
 		}
