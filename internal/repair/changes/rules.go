@@ -38,6 +38,11 @@ func (r *reverter) undoRules(c Change, f fielddiff.Field) {
 	if !slices.ContainsFunc(slices.Concat(revoked, granted), isContested) ||
 		r.conflict(c, i18n.Textf("the same rule was changed again"), Differences(c.Object, r.body, merged)) {
 		r.body = merged
+		return
+	}
+	// Nothing is granted, because the later edit may have taken that rule's place. What is still as this edit added it goes.
+	if rules := rulesNotIn(current, slices.DeleteFunc(revoked, isContested)); len(rules) < len(current) {
+		r.body, _ = fielddiff.Field{Path: f.Path, To: rules}.Set(r.body)
 	}
 }
 

@@ -47,6 +47,7 @@ func TestRulesOfARoleAreMerged(t *testing.T) {
 		{"get watch,get,get list", "get list watch", "get list watch", 0},
 		{"get,*,patch list", "patch list", "patch list get", 1},
 		{"get,get *,get patch", "get patch", "get patch", 1},
+		{"get,get * list,get * watch", "get watch", "get watch", 1},
 		{"get *,get,get *,get", "get", "get *", 1},
 		{"get *,get,get * list,get list", "get list", "get list *", 1},
 		{"get,get *,get,get * list", "get * list", "get list", 1},

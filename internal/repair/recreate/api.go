@@ -17,7 +17,7 @@ type API struct {
 	served   cache[string, []client.Served]
 	groups   cache[string, []string]
 	webhooks cache[string, []map[string]any]
-	// dependents has the PVCs and StatefulSets of a namespace, for their owners.
+	// dependents has the PVCs of a namespace, or of all, and their owners.
 	dependents cache[string, surroundings]
 }
 
@@ -29,6 +29,9 @@ func (a *API) Invalidate() {
 	a.served.clear()
 	a.groups.clear()
 }
+
+// ForgetClaims makes Destroys read the PVCs again. Call it after deleting one.
+func (a *API) ForgetClaims() { a.dependents.clear() }
 
 func (a *API) versions(ctx context.Context, group string) ([]string, error) {
 	return a.groups.get(group, func() ([]string, error) { return a.Versions(ctx, group) })

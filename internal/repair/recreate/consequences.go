@@ -72,8 +72,8 @@ func (a *API) Destroys(ctx context.Context, w Write, planned ...Write) (i18n.Tex
 type surroundings struct {
 	// claims has PVCs by name: those in the object's namespace, or the one of a volume.
 	claims map[string]map[string]any
-	// sets has the metadata of the StatefulSets in a deleted object's namespace, if one of them owns a PVC.
-	sets []map[string]any
+	// owners own those PVCs, directly or through each other.
+	owners []map[string]any
 	// pods are those of a StatefulSet's namespace, and autoscalers those that scale it.
 	pods        map[string]map[string]any
 	autoscalers []Write
@@ -92,7 +92,7 @@ func (a *API) surroundingsOf(ctx context.Context, w Write, planned []Write) (nea
 			near.claims[claim.Name], _, err = a.Live(ctx, claim)
 		}
 	case w.cascades():
-		if w.Namespace != "" && !w.managesData() {
+		if !w.managesData() {
 			return a.dependents.get(w.Namespace, func() (surroundings, error) { return a.dependentsIn(ctx, w.Namespace) })
 		}
 	case w.Is("apps/StatefulSet") && deletesClaims(w.To, "whenScaled"):
@@ -101,18 +101,6 @@ func (a *API) surroundingsOf(ctx context.Context, w Write, planned []Write) (nea
 		near.pods, errs[1] = a.byName(ctx, w.Namespace, "pods")
 		near.autoscalers, errs[2] = a.autoscalersOf(ctx, w.Ref, planned)
 		err = cmp.Or(errs[:]...)
-	}
-	return near, err
-}
-
-// dependentsIn returns the objects of a namespace through which a deletion can reach data.
-func (a *API) dependentsIn(ctx context.Context, namespace string) (near surroundings, err error) {
-	near.claims, err = a.byName(ctx, namespace, "persistentvolumeclaims")
-	for _, claim := range near.claims {
-		if slices.ContainsFunc(edit.List(claim, "metadata", "ownerReferences"), func(owner any) bool { return edit.Text(owner, "kind") == "StatefulSet" }) {
-			near.sets, err = a.Metadata(ctx, worklist.Ref{Group: "apps", Version: "v1", Resource: "statefulsets", Namespace: namespace}.Collection())
-			break
-		}
 	}
 	return near, err
 }
@@ -168,8 +156,8 @@ func (w Write) managesData() bool {
 	return w.HoldsData() || w.Custom() || deletesClaims(w.From, "whenDeleted")
 }
 
-// deletedWith names the data that goes with an object. The garbage collector deletes the PVCs that it owns, and those
-// that its StatefulSets own under whenDeleted: Delete.
+// deletedWith names the data that goes with an object. The garbage collector deletes the PVCs that it owns, also through
+// other objects, such as a StatefulSet with whenDeleted: Delete.
 func (w Write) deletedWith(near surroundings) i18n.Text {
 	if w.managesData() {
 		return i18n.Textf("%s with any data that it holds or manages", w.String())
@@ -177,8 +165,8 @@ func (w Write) deletedWith(near surroundings) i18n.Text {
 	uid, _ := Identity(w.From)
 	deleted := []string{uid}
 	for i := 0; i < len(deleted); i++ {
-		for _, set := range near.sets {
-			if uid, _ := Identity(set); hasOwnerUID(set, deleted[i]) && !slices.Contains(deleted, uid) {
+		for _, o := range near.owners {
+			if uid, _ := Identity(o); hasOwnerUID(o, deleted[i]) && !slices.Contains(deleted, uid) {
 				deleted = append(deleted, uid)
 			}
 		}

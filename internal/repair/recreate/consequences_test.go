@@ -86,7 +86,7 @@ func TestConsequencesOfOtherObjects(t *testing.T) {
 	deletion := Write{Ref: worklist.Ref{Kind: "Pod", Name: "job"}, Edit: Edit{From: body(`{"metadata": {"uid": "7"}}`)}}
 	throughSet := func(owner string) surroundings {
 		near := claim(`"ownerReferences": [{"uid": "9"}]`)
-		near.sets = []map[string]any{body(`{"metadata": {"uid": "9", "ownerReferences": [{"uid": %q}]}}`, owner)}
+		near.owners = []map[string]any{body(`{"metadata": {"uid": "9", "ownerReferences": [{"uid": %q}]}}`, owner)}
 		return near
 	}
 	withTarget := func(to map[string]any) Write { return Write{Edit: Edit{To: to}, WithTarget: true} }

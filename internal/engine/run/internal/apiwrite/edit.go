@@ -29,7 +29,7 @@ func (m *creator) editOne(ctx context.Context, i worklist.Item) error {
 	if err != nil {
 		return err
 	}
-	_, wasBegun, err := m.log.loadSaved(i)
+	saved, wasBegun, err := m.log.loadSaved(i)
 	isIntact := found && e.IsFor(live) && !recreate.Terminating(live)
 	switch {
 	case err != nil:
@@ -37,7 +37,8 @@ func (m *creator) editOne(ctx context.Context, i worklist.Item) error {
 	case !isIntact && i.Change == worklist.Removed:
 		return m.log.add(Record{Item: i, Replaced: wasBegun})
 	case !isIntact && i.Change == worklist.Recreated && wasBegun:
-		return m.recreateOne(ctx, i, e.From, e.To)
+		body, _ := e.On(saved) // the first attempt has checked its conflicts and its consequences
+		return m.recreateOne(ctx, i, saved, body)
 	case !isIntact:
 		return rejectf(http.StatusNotFound, "it has been deleted since the plan was made")
 	case i.Change == worklist.Removed && len(changes.Differences(i.Ref, e.From, live)) > 0:

@@ -26,14 +26,14 @@ func awaitsOrphaning(r worklist.Ref, live map[string]any) bool {
 
 // finishOrphaning does the work of a garbage collector that is down or in quarantine. It releases the dependents of a
 // deleted StatefulSet, which adopts none any more, and then removes its finalizer. If another client writes one of these
-// objects meanwhile, the finalizer stays for the next call.
+// objects meanwhile, or the user may not, the finalizer stays for the next call or the garbage collector.
 func (m *creator) finishOrphaning(ctx context.Context, r worklist.Ref, set map[string]any) error {
 	uid, _ := recreate.Identity(set)
 	err := m.releaseDependents(ctx, r.Namespace, uid)
 	if err == nil {
 		err = m.removeFromMetadata(ctx, r, set, "finalizers", func(name any) bool { return name == orphanFinalizer })
 	}
-	if client.HasStatus(err, http.StatusConflict) {
+	if client.HasStatus(err, http.StatusConflict) || client.HasStatus(err, http.StatusForbidden) {
 		return nil
 	}
 	return err

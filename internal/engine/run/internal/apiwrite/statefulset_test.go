@@ -2,6 +2,7 @@ package apiwrite
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/kube/client"
@@ -108,5 +109,25 @@ func TestIntegrationRollbackLeavesTheOwnerOfWhatItLeaves(t *testing.T) {
 	result, err := Undo(t.Context(), c.Client, c.Work, func(int) {})
 	if _, exists := c.there(owner); err != nil || !exists || len(result.Left) != 2 {
 		t.Errorf("got %+v and %v, want both objects to stay", result, err)
+	}
+}
+
+func TestIntegrationRollbackLeavesWhatHasComeToOwnAClaim(t *testing.T) {
+	t.Parallel()
+	c, role := withoutControllers(t), ref(worklist.RBACGroup, "v1", "clusterroles", "ClusterRole", "", "release")
+	c.add(worklist.Created, role, c.parse(`"rules": []`))
+	_, err := Create(t.Context(), c.Client, c.Work, func(int) {})
+	c.must(err)
+	reference := func(r worklist.Ref) fields {
+		o, _ := c.there(r)
+		uid, _ := recreate.Identity(o)
+		return fields{"apiVersion": r.APIVersion(), "kind": r.Kind, "name": r.Name, "uid": uid}
+	}
+	between := ref("", "v1", "configmaps", "ConfigMap", "default", "between")
+	c.createOwned(between, "", reference(role))
+	c.createOwned(ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "default", "data"), `"spec": `+claimSpec, reference(between))
+	result, err := Undo(t.Context(), c.Client, c.Work, func(int) {})
+	if _, exists := c.there(role); err != nil || !exists || len(result.Left) != 1 || !strings.Contains(result.Left[0], "default/data") {
+		t.Errorf("got %+v and %v, want the role to stay because of the PVC", result, err)
 	}
 }

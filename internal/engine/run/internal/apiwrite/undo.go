@@ -194,7 +194,7 @@ func (b *undoer) reasonToKeep(ctx context.Context, n Record, live map[string]any
 		return i18n.Textf("it has since been modified"), nil
 	case ownsKept && !n.Replaced:
 		return i18n.Textf("the rollback would delete %s", dependent.String()), nil
-	case n.Is("apps/StatefulSet") && !n.Replaced:
+	case !n.Replaced && !n.HoldsData() && !n.Custom():
 		return b.wouldDelete(ctx, recreate.Edit{From: live}.AsWrite(n.Ref, worklist.Removed))
 	case n.Replaced:
 		former, _, err := b.log.loadSaved(n.Item)
@@ -240,7 +240,9 @@ func (b *undoer) undo(ctx context.Context, n Record, live map[string]any) error 
 	if err := b.api.Delete(ctx, n.Path(), uid, version); err != nil {
 		return err
 	}
-	b.result.Removed++
+	if b.result.Removed++; n.HoldsData() {
+		b.api.ForgetClaims()
+	}
 	return b.unpause(ctx, n.Ref, live) // only now, so that its controller finalizes it instead of repairing it
 }
 
