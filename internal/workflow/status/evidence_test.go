@@ -29,7 +29,7 @@ func observed(f cluster.Facts) workflow.Observation {
 
 // TestNoVerdictGainsFromLessEvidence makes each fact of each incident unknown in turn: on one host, and then on
 // all. It also takes each host away. No verdict may become good, and none may stay good if it has named that fact.
-// An ordinary run tries every fact on the sound clusters, and a sample of them on the others.
+// An ordinary run tries every fact on the sound clusters and the past faults, and a sample of them on the others.
 func TestNoVerdictGainsFromLessEvidence(t *testing.T) {
 	all, every := incidents(t), sample.Size(150, 1)
 	for i, name := range slices.Sorted(maps.Keys(all)) {
@@ -37,8 +37,9 @@ func TestNoVerdictGainsFromLessEvidence(t *testing.T) {
 			t.Parallel()
 			f := all[name]
 			before := verdictsOn(t.Context(), f)
+			inFull := strings.HasPrefix(name, "sound") || strings.HasPrefix(name, "unsafe verdict")
 			for j, gap := range gapsIn(&f) {
-				if (i+j)%every != 0 && !strings.HasPrefix(name, "sound") {
+				if (i+j)%every != 0 && !inFull {
 					continue
 				}
 				restore := gap.open()
@@ -57,9 +58,11 @@ func TestNoVerdictGainsFromLessEvidence(t *testing.T) {
 	}
 }
 
-// incidents returns every story, every fixture of a rule and every recorded fixture.
+// incidents returns every story, every fixture of a rule, every recorded fixture, and the past faults.
 func incidents(t *testing.T) map[string]cluster.Facts {
 	all := map[string]cluster.Facts{"sound": stories.HealthyControlPlane().WithPrograms().WithWorkloads().Facts}
+	all["unsafe verdict unread-wal"] = unreadWAL()
+	all["unsafe verdict large-damaged-majority"] = largeDiverged()
 	for name := range stories.All() {
 		all["story "+name] = stories.Named(name).World.Facts
 	}
@@ -78,6 +81,28 @@ func incidents(t *testing.T) map[string]cluster.Facts {
 		all["recorded "+name] = x.Facts
 	}
 	return all
+}
+
+// unreadWAL returns a cluster whose lost leader m3 may have acknowledged entry 101, which only m2 has stored.
+// No db is left to replay that WAL on. The WAL of m1 needs none, but ends at the commit index, 100.
+func unreadWAL() cluster.Facts {
+	w := stories.Serving().Gone("m3").Dead("m1").NoQuorum("m2").Damaged("m1", cluster.DamageDB).Damaged("m2", cluster.DamageDB)
+	wal, live := &w.Member("m1").Disk.Value.Log.Value, &w.Member("m2").Live.Value
+	wal.LastIndex, wal.FromBootstrap = 100, true
+	live.Index, live.AppliedIndex = 100, 100
+	w.Facts.Compared.Sources = []cluster.MeasuredSource{{ID: "survivor:m1", Revision: live.Revision}}
+	return w.Facts
+}
+
+// largeDiverged returns a large cluster that has lost m3, and whose other members have different data.
+// A replacement for m3 could give the damaged copy the majority.
+func largeDiverged() cluster.Facts {
+	w := stories.Serving().Gone("m3")
+	for i, name := range []string{"m1", "m2"} {
+		live := &w.Member(name).Live.Value
+		live.DBSize, live.CommonHash = 300<<20, cluster.Is(cluster.HashKV{Revision: 90, Hash: uint32(i)})
+	}
+	return w.Facts
 }
 
 // claim is a verdict, with the facts that it names.
@@ -107,6 +132,7 @@ func verdictsOn(ctx context.Context, f cluster.Facts) map[string]claim {
 	} else if chosen, _ := o.Diagnosis.Chosen(); o.Diagnosis.Scenario != diagnose.Healthy && !chosen.Loss.None() {
 		all[lossless] = claim{}
 	}
+	all["the decision to copy the data to a new member"] = claim{good: err == nil && recovery.HasStep(action.KindAddLearner)}
 	for _, n := range o.Diagnosis.Chain {
 		for _, l := range n.Links {
 			all[fmt.Sprint("the link ", l.Name, " of ", n.Host)] = claim{l.State.Passed(), l.Facts, true}
