@@ -58,19 +58,30 @@ func collectHashes(ctx context.Context, cfg cluster.Config, hosts []Target, f *c
 		wanted = HashAll // the repair depends on whether the serving members agree
 	}
 	skipReason := wanted.skipReason(largestSize)
-	if mayBeCopied := members < len(cfg.Members); mayBeCopied && wanted != HashNone && !skipReason.IsZero() {
+	if skipReason.IsZero() && askMembers(ctx, cfg, hosts, f, lowestRevision, canHash, wanted) {
+		return
+	}
+	if mayBeCopied := members < len(cfg.Members); mayBeCopied && wanted != HashNone {
 		hashFiles(ctx, cfg, hosts, f, lowestRevision, canHash)
 		return
 	}
+	eachMember(f, func(host int, m *cluster.MemberFacts) {
+		if canHash(host, m) && !skipReason.IsZero() {
+			m.Live.Value.HashSkipped, m.Live.Value.HashSkippedText = i18n.Record(skipReason)
+		}
+	})
+}
+
+// askMembers requests the hashes from etcd. It returns false if a member has declined, as it does for a compacted revision.
+func askMembers(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts, revision int64, canHash func(int, *cluster.MemberFacts) bool, wanted Hashes) bool {
+	hasDeclined := false
 	ctx, giveUp := context.WithCancel(ctx)
 	defer giveUp()
 	eachMember(f, func(host int, m *cluster.MemberFacts) {
 		switch {
 		case !canHash(host, m):
-		case !skipReason.IsZero():
-			m.Live.Value.HashSkipped, m.Live.Value.HashSkippedText = i18n.Record(skipReason)
 		case ctx.Err() != nil: // the previous member may still be hashing, so do not start another
-			m.Live.Value.CommonHash = cluster.Unknown[cluster.HashKV]("no time left to request the hash")
+			m.Live.Value.CommonHash = cluster.WithReason(cluster.ReasonCutOff, cluster.Unknown[cluster.HashKV]("no time left to request the hash"))
 		default:
 			memberCtx := ctx
 			if wanted != HashAll {
@@ -78,12 +89,15 @@ func collectHashes(ctx context.Context, cfg cluster.Config, hosts []Target, f *c
 				memberCtx, cancel = context.WithTimeout(ctx, hashTimeout)
 				defer cancel()
 			}
-			m.Live.Value.CommonHash = cluster.From(hosts[host].Asker.HashAt(memberCtx, cfg, m.Name, lowestRevision))
+			m.Live.Value.CommonHash = cluster.From(hosts[host].Asker.HashAt(memberCtx, cfg, m.Name, revision))
 			if memberCtx.Err() != nil {
 				giveUp()
+			} else if !m.Live.Value.CommonHash.OK {
+				hasDeclined = true
 			}
 		}
 	})
+	return !hasDeclined
 }
 
 // mostCommonClusterID returns the cluster that most responding members belong to. Any other member will be replaced.
@@ -105,7 +119,7 @@ type FileHasher interface {
 	HashFile(ctx context.Context, cfg cluster.Config, member string, revision int64) (cluster.HashKV, error)
 }
 
-// hashFiles compares large members when one is missing, because its replacement would get a copy of the
+// hashFiles compares members without etcd's help when one is missing, because its replacement would get a copy of the
 // leader's data, and could give a damaged value the majority.
 func hashFiles(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts, revision int64, canHash func(int, *cluster.MemberFacts) bool) {
 	var wg sync.WaitGroup

@@ -92,3 +92,21 @@ func TestLargeMembersAreComparedBeforeOneIsCopied(t *testing.T) {
 		}
 	}
 }
+
+// compactedMember declines to hash its data.
+type compactedMember struct{ hashCounter }
+
+func (compactedMember) HashAt(context.Context, cluster.Config, string, int64) (cluster.HashKV, error) {
+	return cluster.HashKV{}, errors.New("required revision has been compacted")
+}
+
+func TestFilesAreComparedIfEtcdDeclines(t *testing.T) {
+	var asked, alone atomic.Int32
+	small := hashCounter{1 << 20, &asked, &alone}
+	hosts := []Target{{Asker: small}, {Asker: compactedMember{small}}}
+	for _, h := range Gather(t.Context(), cluster.Config{Members: make([]cluster.Member, 3)}, hosts, time.Now(), 5*time.Second, HashSmall).Hosts {
+		if hash := h.Members[0].Live.Value.CommonHash; hash.Value.Hash != 8 {
+			t.Errorf("got %+v, want the hash of the file from both members", hash)
+		}
+	}
+}

@@ -86,13 +86,13 @@ func (in *inputs) checkCanAddMember() error {
 	return nil
 }
 
-// checkCompared refuses to copy a large member whose comparison with the others has failed, unless the operator has
-// chosen the quorum's data. Such a hash can run out of time, which a small one does not.
+// checkCompared refuses to copy a member whose comparison with the others has failed, unless the operator has
+// chosen the quorum's data.
 func (in *inputs) checkCompared() error {
 	for _, m := range in.membersIn(cluster.StateServing) {
 		live := in.memberFacts(m.Name).Live.Value
 		hasFailed := !live.CommonHash.OK && live.CommonHash.Why != ""
-		if hasFailed && live.DBSize > cluster.LargeDB && in.choices.Source == "" {
+		if hasFailed && in.choices.Source == "" {
 			err := i18n.Errorf("%w: a new member would get a copy of data that was not compared: %s: %s", ErrInsufficientFacts, m.Name, live.CommonHash.Explain())
 			return i18n.WithHint(err, "allow more time with --budget 10m, or copy the data as it is with --source quorum")
 		}

@@ -62,7 +62,7 @@ func TestNoVerdictGainsFromLessEvidence(t *testing.T) {
 func incidents(t *testing.T) map[string]cluster.Facts {
 	all := map[string]cluster.Facts{"sound": stories.HealthyControlPlane().WithPrograms().WithWorkloads().Facts}
 	all["unsafe verdict unread-wal"] = unreadWAL()
-	all["unsafe verdict large-damaged-majority"] = largeDiverged()
+	all["unsafe verdict large-damaged-majority"] = divergedBesideALostMember()
 	for name := range stories.All() {
 		all["story "+name] = stories.Named(name).World.Facts
 	}
@@ -94,13 +94,13 @@ func unreadWAL() cluster.Facts {
 	return w.Facts
 }
 
-// largeDiverged returns a large cluster that has lost m3, and whose other members have different data.
+// divergedBesideALostMember returns a cluster that has lost m3, and whose other members have different data.
 // A replacement for m3 could give the damaged copy the majority.
-func largeDiverged() cluster.Facts {
+func divergedBesideALostMember() cluster.Facts {
 	w := stories.Serving().Gone("m3")
 	for i, name := range []string{"m1", "m2"} {
 		live := &w.Member(name).Live.Value
-		live.DBSize, live.CommonHash = 300<<20, cluster.Is(cluster.HashKV{Revision: 90, Hash: uint32(i)})
+		live.CommonHash = cluster.Is(cluster.HashKV{Revision: 90, Hash: uint32(i)})
 	}
 	return w.Facts
 }
