@@ -15,6 +15,12 @@ import (
 func TestIntegrationVerificationWaitsForBusyMember(t *testing.T) {
 	s := newFixture(t, "stopped")
 	s.must(exit.OK, "recover", "--yes")
+	resumeBesideABusyMember(t, s)
+	s.checkVerified(s.load())
+}
+
+// resumeBesideABusyMember repeats the verification of the newest case while a member is silent for longer than it usually waits.
+func resumeBesideABusyMember(t *testing.T, s *fixture) {
 	check(t, s.writer.Pause())
 	defer s.writer.Resume()
 	check(t, os.Remove(s.newestCase().Path(casefile.VerdictFile))) // as if Salvor had been killed just before
@@ -24,5 +30,4 @@ func TestIntegrationVerificationWaitsForBusyMember(t *testing.T) {
 	thaw := time.AfterFunc(4*workflow.SettleTimeout, func() { _ = syscall.Kill(pids[0], syscall.SIGCONT) })
 	defer thaw.Stop()
 	s.must(exit.OK, "resume", s.newestCase().Dir)
-	s.checkVerified(s.load())
 }

@@ -26,6 +26,7 @@ func TestIntegrationRecoverRenewsCertificates(t *testing.T) {
 		t.Errorf("got the task %q, want %q", task, plan.TaskCertificates)
 	}
 	s.must(exit.OK, "cluster", "verify")
+	resumeBesideABusyMember(t, s)
 }
 
 // TestIntegrationRecoverRenewsWithJSON checks that standard output is one document, whether the

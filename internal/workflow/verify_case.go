@@ -57,7 +57,7 @@ func VerifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 		if timeout == SettleTimeout && FailsOnly(v, "controllers", "pods", "pod-links") && time.Since(begin) < podsSettle {
 			s.AwaitPods, s.EarlierVerdict = podsWatch, v // the content may be compacted during the wait
 		}
-		busy := timeout == SettleTimeout && time.Since(begin) < silentSettle && anySilent(s.Facts, p.Expect.Members)
+		busy := timeout == SettleTimeout && time.Since(begin) < silentSettle && awaitsSilentMember(ctx, s, v)
 		if watched || s.AwaitPods > 0 || busy {
 			timeoutStart, isLast = time.Now(), false
 		}
@@ -81,6 +81,16 @@ func verifyOnce(ctx context.Context, s verify.Subject) (cluster.Facts, casefile.
 		blocked = v.Checks[i].Text.Err()
 	}
 	return s.Facts, v
+}
+
+// awaitsSilentMember reports whether a verification may only need more time for a member. After a renewal, one that
+// had no valid certificate joins only at its next attempt.
+func awaitsSilentMember(ctx context.Context, s verify.Subject, v casefile.Verdict) bool {
+	lacksMembers := slices.ContainsFunc(v.Checks, func(c casefile.Check) bool { return c.Name == string(plan.CheckMembers) && c.Blocks() })
+	if lacksMembers && !s.Plan.Task.IsIncident() { // verifyOnce has not observed them
+		s.Facts = s.Fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone)
+	}
+	return anySilent(s.Facts, s.Plan.Expect.Members)
 }
 
 // anySilent reports whether the request to a member timed out, although it was not seen to be stopped.
