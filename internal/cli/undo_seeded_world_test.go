@@ -73,7 +73,7 @@ func (c *busyCluster) found(team string) {
 func (c *busyCluster) settle() (seen seenCluster) {
 	c.Helper()
 	for last := range wait.Attempts() {
-		time.Sleep(50 * time.Millisecond) // a look has eight lists
+		time.Sleep(50 * time.Millisecond) // each observation makes eight list requests
 		previous := seen
 		seen = seeCluster(c.get)
 		c.provision(seen)

@@ -41,7 +41,6 @@ func (w Write) scaledAway(near surroundings) i18n.Text {
 	wanted := wantedOrdinals(w.To)
 	kept := wanted
 	for _, autoscaler := range near.autoscalers {
-		autoscaler.WithTarget = w.From == nil && autoscaler.From == nil
 		kept.count = min(kept.count, autoscaler.fewestReplicas())
 	}
 	lost := claimsOutside(Object{Ref: w.Ref, Body: w.From}, kept)
@@ -110,8 +109,8 @@ func isSetScaler(autoscaler map[string]any) bool {
 }
 
 // fewestReplicas returns how far an autoscaler may scale down because of a write. Its maximum applies at once. The
-// load is unknown, so a lower minimum or any other new setting may lead to the minimum. An autoscaler that comes back
-// together with its target only restores the former state.
+// load is unknown, so a lower minimum or any other new setting may lead to the minimum. If an autoscaler comes back
+// together with its target, the write of that target has named the PVCs that the minimum puts at risk.
 func (w Write) fewestReplicas() int {
 	settings := func(autoscaler map[string]any) map[string]any {
 		spec := copyOf(edit.Map(autoscaler, "spec"))

@@ -10,7 +10,7 @@ import (
 
 const month = 30 * 24 * time.Hour
 
-// giveUp continues a history with writes that nobody wants any more, and keeps a snapshot or a data dir of it.
+// giveUp continues a history with writes that the operator has given up, and keeps a snapshot or a data dir of it.
 func (m *model) giveUp(head *entry, writes int, asDataDir bool) *entry {
 	for i := range writes {
 		head = m.next(head, fmt.Sprint("given-up-", i))

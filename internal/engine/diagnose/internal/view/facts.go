@@ -66,7 +66,7 @@ func (m Member) RevisionAtMost() (int64, bool) {
 	return m.Replayed.Revision, m.Replayed.Revision > 0 || m.DirGone()
 }
 
-// IsYoung reports whether a member's data is known to have so few revisions that nobody depends on it yet.
+// IsYoung reports whether a member's data is known to have so few revisions that no workload depends on it yet.
 func (m Member) IsYoung() bool {
 	revision, known := m.RevisionAtMost()
 	return known && revision < cluster.YoungClusterLimit
