@@ -99,7 +99,8 @@ func (h *hosts) salvor(args ...string) (cmd *exec.Cmd, stdout, stderr *child.Out
 func (h *hosts) shell(m int, script string) (string, error) {
 	cmd := exec.Command("sh", "-c", script)
 	cmd.Env = []string{"PATH=" + filepath.Dir(h.Etcd) + ":" + os.Getenv("PATH"), "ETCDCTL_ENDPOINTS=" + h.clientURL(m), "DATA=" + h.dataDir(m), "DISK=" + h.disk(m),
-		"COPY=" + h.path(fmt.Sprint("copies/", m)), "BACKUP=" + h.path("snapshots"), "SEARCH_ALSO=" + h.dataDir(m) + ".salvor-*/"}
+		"COPY=" + h.path(fmt.Sprint("copies/", m)), "BACKUP=" + h.path("snapshots"),
+		"SEARCH_ALSO=" + h.dataDir(m) + ".salvor-*/ " + h.disk(m) + "/state/cases/*/before.db"}
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("%s: %w: %s", script, err, out)

@@ -12,7 +12,8 @@ import (
 // with SALVOR_EXHAUSTIVE.
 func TestIntegrationKnownLives(t *testing.T) {
 	t.Parallel()
-	sampled := []string{"stale-resume-loses-writes", "agent-hides-reverted-disk", "unfinished-rollback-hides-loss", "built-copy-outlives-its-source"}
+	sampled := []string{"stale-resume-loses-writes", "agent-hides-reverted-disk", "unfinished-rollback-hides-loss", "built-copy-outlives-its-source",
+		"replacement-leaves-a-snapshot"}
 	for name, life := range map[string]mistakes.Life{
 		"stale-resume-loses-writes": {
 			{Do: "write"},
@@ -91,6 +92,26 @@ func TestIntegrationKnownLives(t *testing.T) {
 			{Do: "start"},
 			{Do: "recover", Flag: "printed", Kill: "done build-member", KillAfter: 2},
 			{Do: "lose data", Members: []int{0, 2}},
+		},
+		"replacement-leaves-a-snapshot": {
+			{Do: "write"},
+			{Do: "snapshot"},
+			{Do: "write"},
+			{Do: "lose data", Members: []int{0}},
+			{Do: "recover", Flag: "printed"},
+			{Do: "lose data"},
+		},
+		"replacement-leaves-a-data-dir": {
+			{Do: "write"},
+			{Do: "snapshot"},
+			{Do: "write"},
+			{Do: "copy disks"},
+			{Do: "write"},
+			{Do: "revert", Members: []int{0}},
+			{Do: "start"},
+			{Do: "recover", Flag: "printed"},
+			{Do: "lose disk", Members: []int{1, 2}},
+			{Do: "lose data"},
 		},
 		"resume-starts-reverted-disks": {
 			{Do: "write"},

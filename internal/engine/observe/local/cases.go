@@ -18,6 +18,9 @@ import (
 // maxRecords is how many cases a host reports.
 const maxRecords = 20
 
+// savedSnapshot is the file in which a repair of a serving cluster saves its data; see plan.snapshotFirst.
+const savedSnapshot = "before.db"
+
 // mirroredCase is what a host's mirror says about a recovery, a repair, or the rollback or cleanup of one.
 type mirroredCase struct {
 	cluster.CaseRecord
@@ -26,6 +29,10 @@ type mirroredCase struct {
 	movedData, placedData bool
 	// keptMembersData is true if the case rebuilt from a member's data, and gave up nothing that this host had.
 	keptMembersData bool
+	// replacedMember is true if it has replaced a member that lost its data, or had an older state of the quorum's.
+	replacedMember bool
+	// snapshot is the file in which it has saved the cluster's data on this host before it changed anything, if any.
+	snapshot string
 	// sourceRevision is the revision that its source is known to reach.
 	sourceRevision int64
 	// shown has the histories that its diagnosis found to be left behind.
@@ -44,6 +51,10 @@ func (h localHost) mirroredCases() (all mirroredCases) {
 			continue
 		}
 		c := mirroredCase{Name: filepath.Base(dir), Undoes: head.undoes, Repair: head.task != "", keptMembersData: head.source.hasDataOf(h.host)}
+		c.replacedMember = head.scenario == "member-lost" && head.source.Kind == "quorum"
+		if _, err := os.Stat(filepath.Join(dir, savedSnapshot)); err == nil {
+			c.snapshot = filepath.Join(dir, savedSnapshot)
+		}
 		c.sourceRevision = max(head.source.Revision.Value, head.source.MinRevision)
 		lockedFor := transport.LockedFor(filepath.Dir(filepath.Dir(dir)))
 		c.Running = lockedFor != "" && (lockedFor == c.Name || lockedFor == c.Undoes)
@@ -61,8 +72,8 @@ func (h localHost) mirroredCases() (all mirroredCases) {
 
 // planHead has the first fields of a plan.
 type planHead struct {
-	task, undoes string
-	source       planSource
+	scenario, task, undoes string
+	source                 planSource
 }
 
 type planSource struct {
@@ -79,7 +90,7 @@ func (s planSource) hasDataOf(host string) bool {
 }
 
 func readPlanHead(path string) (head planHead) {
-	readFirstFields(path, "source", map[json.Token]any{"task": &head.task, "undoes": &head.undoes, "source": &head.source})
+	readFirstFields(path, "source", map[json.Token]any{"scenario": &head.scenario, "task": &head.task, "undoes": &head.undoes, "source": &head.source})
 	return head
 }
 
@@ -170,23 +181,38 @@ func (all mirroredCases) builtRevision() (highest int64) {
 	return highest
 }
 
-// leftoversOf returns where the cases may have left data of a member that nobody has given up: the old and
-// the new data dir of an unfinished rebuild, and the old one of a rebuild from the members' own data.
-func (all mirroredCases) leftoversOf(m cluster.Member) (out []snapshots.Leftover) {
+// snapshots returns the files that the cases have saved, newest first.
+func (all mirroredCases) snapshots() (paths []string) {
 	for _, c := range all {
+		if c.snapshot != "" {
+			paths = append(paths, c.snapshot)
+		}
+	}
+	return paths
+}
+
+// leftoversOf returns where the cases may have left data of a member that nobody has given up: the old and the new
+// data dir of an unfinished rebuild, and the old one of a rebuild from the members' own data or of its replacement.
+func (all mirroredCases) leftoversOf(m cluster.Member) (out []snapshots.Leftover) {
+	add := func(l snapshots.Leftover, paths ...string) {
+		for _, l.Path = range paths {
+			out = append(out, l)
+		}
+	}
+	for _, c := range all {
+		tag := ".salvor-" + c.Name // see plan.dirSwaps
+		aside := []string{m.DataDir + tag, filepath.Join(m.DataDir, "member"+tag)}
+		if c.replacedMember && c.movedData && c.sourceRevision > 0 {
+			add(snapshots.Leftover{Successor: c.sourceRevision}, aside...)
+			continue
+		}
 		rollingBack := slices.ContainsFunc(all, func(o mirroredCase) bool { return !o.Finished && cluster.IsRollbackOf(o.Name, c.Name) })
 		rolledBack := slices.ContainsFunc(all, func(o mirroredCase) bool { return o.Finished && cluster.IsRollbackOf(o.Name, c.Name) })
 		givenUp := c.Finished && !c.keptMembersData && !rollingBack
 		if givenUp || rolledBack || c.BuiltRevision == 0 {
 			continue
 		}
-		tag := ".salvor-" + c.Name // see plan.dirSwaps
-		add := func(l snapshots.Leftover, paths ...string) {
-			for _, l.Path = range paths {
-				out = append(out, l)
-			}
-		}
-		add(snapshots.Leftover{Successor: c.BuiltRevision}, m.DataDir+tag, filepath.Join(m.DataDir, "member"+tag))
+		add(snapshots.Leftover{Successor: c.BuiltRevision}, aside...)
 		switch built := []string{m.DataDir + tag + ".new", filepath.Join(m.DataDir, tag+".new")}; {
 		case c.movedData:
 			add(snapshots.Leftover{Successor: c.BuiltRevision, Built: true}, built...)

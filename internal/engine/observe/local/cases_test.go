@@ -52,7 +52,8 @@ func TestLeftoversThatNobodyGaveUp(t *testing.T) {
 		"restored from a backup":    {mirroredCases{rebuild(true, false, true)}, false, false},
 		"restore being rolled back": {mirroredCases{rebuild(true, false, true), {Name: "a-rollback-1"}}, true, true},
 		"rolled back":               {mirroredCases{rebuild(false, true, true), {Name: "a-rollback-1", Finished: true}}, false, false},
-		"replaced one member":       {mirroredCases{{Name: "a", movedData: true}}, false, false},
+		"replaced for other data":   {mirroredCases{{Name: "a", movedData: true, sourceRevision: 80}}, false, false},
+		"replaced for older data":   {mirroredCases{{Name: "a", movedData: true, sourceRevision: 80, replacedMember: true}}, true, false},
 	} {
 		var paths []string
 		for _, l := range c.cases.leftoversOf(cluster.Member{DataDir: "/d"}) {

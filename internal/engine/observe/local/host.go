@@ -95,6 +95,9 @@ func observe(ctx context.Context, cfg cluster.Config, host, version string, quic
 			f.Copies = append(f.Copies, here.snapshots().ReadLeftovers(ctx, mirrored().leftoversOf(m))...)
 		}
 	}
+	if slices.ContainsFunc(f.Members, func(m cluster.MemberFacts) bool { return mayHaveLostData(m.Disk) }) {
+		f.Snapshots = append(f.Snapshots, here.snapshots().ReadSaved(ctx, mirrored().snapshots(), f.Snapshots)...)
+	}
 	compareAllHistories(ctx, cfg, f)
 	awaitAPI().StoreIn(&f.Node)
 	if seen := f; isRealHost && !here.container {

@@ -54,7 +54,7 @@ func (h Host) readCopies(ctx context.Context, all []dataDirCopy) []cluster.CopyF
 type Leftover struct {
 	Path string
 	// Successor is the first revision of the cluster that the case has built. For a built directory that
-	// has replaced nothing yet, it is the revision of its source.
+	// has replaced nothing yet, and for that of a replaced member, it is the revision of the case's source.
 	Successor int64
 	// Built is true for a directory that the case has built.
 	Built bool

@@ -69,6 +69,20 @@ func (h Host) Find(ctx context.Context, strays func() bool) Found {
 	return found
 }
 
+// ReadSaved reads the snapshots that cases have saved, except those that Find has found. It does not search for them,
+// because they matter only if a member has lost its data.
+func (h Host) ReadSaved(ctx context.Context, paths []string, found []cluster.SnapshotFacts) []cluster.SnapshotFacts {
+	paths = slices.DeleteFunc(paths, func(path string) bool {
+		return slices.ContainsFunc(found, func(s cluster.SnapshotFacts) bool { return s.Path == path })
+	})
+	ctx, cancel := probe.WithFractionOfTime(ctx, 2) // the histories are still to be compared
+	defer cancel()
+	search := emptySearch()
+	search.searchLocations(ctx, paths, true)
+	files, _, _ := search.found()
+	return h.readSnapshots(ctx, files, true)
+}
+
 // searchAll searches the configured locations concurrently, and then the stray ones. Each pass gets
 // only a fraction of the remaining time.
 func (h Host) searchAll(ctx context.Context, s *snapshotSearch, strays func() bool) {
