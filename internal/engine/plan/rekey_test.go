@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -63,5 +64,44 @@ func TestRekeyRollback(t *testing.T) {
 	only, err := plan.Rollback(p, stories.Serving().Facts, map[plan.StepID]plan.Effect{"edit-objects@trust": plan.EffectApplied}, choices())
 	if len(only.Steps) != 1 {
 		t.Errorf("no file was changed: got %s, want one step", order(only, err))
+	}
+}
+
+// kube-vip reads its kubeconfig only at startup, and one instance must hold the virtual IP throughout.
+func TestChangesOfTheCARestartKubeVIPOneHostAtATime(t *testing.T) {
+	restarts := []plan.StepID{"restart-unit@kube-vip.hm1", "await-program@kube-vip.hm1", "restart-unit@kube-vip.hm3", "await-program@kube-vip.hm3"}
+	r := rekeying(3)
+	r.KubeVIP = []string{"hm1", "hm3"}
+	second := r
+	second.SecondHalf = true
+	planned := func(p plan.Plan, err error) plan.Plan {
+		if err != nil {
+			t.Fatal(err)
+		}
+		return p
+	}
+	for name, c := range map[string]struct {
+		plan     plan.Plan
+		lastFile plan.StepID
+	}{
+		"prepare":  {planned(plan.RotateCA(r)), "replace-files@hm1-2"},
+		"complete": {planned(plan.RotateCA(second)), "replace-files@hm1-2"},
+		"rollback": {fullRollback(t, planned(plan.RotateCA(r))), "take-files-back@hm1-1"},
+		"new CA":   {planned(plan.NewCA(r)), "replace-files@hm1-1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inOrder(t, c.plan, append([]plan.StepID{c.lastFile}, restarts...)...)
+			s, _ := c.plan.Step(restarts[2])
+			if a, _ := s.Action.(action.RestartUnit); s.Host != "hm3" || a.Unit != "kubelet.service" || !slices.Equal(a.Pods, []string{"kube-vip"}) {
+				t.Errorf("got %+v, want a restart of only that pod on hm3", s)
+			}
+			if steps := order(c.plan, nil); strings.Contains(steps, "kube-vip.hm2") {
+				t.Errorf("hm2 has no kube-vip, but the steps are %s", steps)
+			}
+		})
+	}
+	r.Restarts = plan.RestartNone
+	if p := planned(plan.NewCA(r)); strings.Contains(order(p, nil), "kube-vip") || !strings.Contains(fmt.Sprint(p.Warnings), "restart it on hm1, hm3") {
+		t.Errorf("without restarts: got steps %s and warnings %v, want only a warning", order(p, nil), p.Warnings)
 	}
 }

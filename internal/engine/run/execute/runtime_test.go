@@ -18,12 +18,15 @@ import (
 type sandbox struct {
 	// name is NAMESPACE/NAME. It is also the UID if uid is empty.
 	name, uid, ip string
+	// container is the name of its container.
+	container string
 	// A stubborn pod exits only on SIGKILL, and a stuck one never does.
 	static, stubborn, stuck bool
 }
 
 func (s sandbox) labels() map[string]string {
 	l := map[string]string{"io.kubernetes.pod.namespace": path.Dir(s.name), "io.kubernetes.pod.name": path.Base(s.name), "io.kubernetes.pod.uid": s.uid}
+	l["io.kubernetes.container.name"] = s.container
 	if s.uid == "" {
 		l["io.kubernetes.pod.uid"] = s.name
 	}
