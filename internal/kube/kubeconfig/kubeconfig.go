@@ -46,6 +46,16 @@ func Read(path string, b []byte) (Access, error) {
 		Client: user.ClientCertificateData, ClientFile: user.ClientCertificate}, nil
 }
 
+// Token returns the bearer token that is embedded in a kubeconfig's current context, or "" if it has none.
+func Token(path string) (string, error) {
+	config, err := parseFile(path)
+	if err != nil {
+		return "", err
+	}
+	_, user := current(config)
+	return strings.TrimSpace(user.Token), nil
+}
+
 func parseFile(path string) (*clientcmdapi.Config, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {

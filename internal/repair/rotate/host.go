@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
@@ -41,6 +42,10 @@ type HostFiles struct {
 	ChecksKubelets bool `json:"checksKubelets,omitempty"`
 	// KubeVIP is true if kube-vip uses one of the files.
 	KubeVIP bool `json:"kubeVIP,omitempty"`
+	// CalicoToken is the token of Calico's CNI plugin, and APIServerSince the start of the API server's process. Each is
+	// absent if it is unknown.
+	CalicoToken    string    `json:"calicoToken,omitempty"`
+	APIServerSince time.Time `json:"apiServerSince,omitzero"`
 	// Missing are the files that the API server is configured to read and that cannot be regenerated.
 	Missing []string `json:"missing,omitempty"`
 
@@ -55,6 +60,9 @@ func Collect(ctx context.Context, cfg cluster.Config, name string) (*HostFiles, 
 	if i := slices.IndexFunc(list.Unread, func(u certs.Unread) bool { return u.Denied }); i >= 0 {
 		return nil, i18n.Errorf("%s: %s", list.Unread[i].Path, list.Unread[i].Explain())
 	}
+	server, _ := node.Component{Program: string(cluster.RoleAPIServer), Run: n.APIServer}.Process() // its start stays unknown
+	m.APIServerSince = server.Since
+	m.CalicoToken, _ = kubeconfig.Token(calicoKubeconfig) // CheckCalico treats a missing token as unknown
 	paths, err := m.extraPaths(n)
 	for _, c := range list.Certificates {
 		if strings.HasPrefix(c.Source, "/home/") && len(c.Users) == 0 {

@@ -66,12 +66,10 @@ func PlanRotation(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, o
 	r.Edits = rotate.Edits(in, r.Old, r.Bundle, false)
 	if o.SAKey {
 		r.Warnings = append(r.Warnings, rotate.InvalidatedSecrets(in)[0])
-		switch restart := rotate.CalicoRestart(in, cmp.Or(r.Since, time.Now()), time.Now()); {
-		case restart.IsZero():
-		case o.Completes:
-			return p, r, i18n.Errorf("%w: %s", plan.ErrRefused, restart)
-		default:
-			r.Warnings = append(r.Warnings, restart)
+		if !o.Completes {
+			r.Warnings = append(r.Warnings, rotate.CalicoWarnings(in)...)
+		} else if err := rotate.CheckCalico(in, fleet.Config, all, time.Now()); err != nil {
+			return p, r, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 		}
 	} else {
 		r.KubeVIP = rotate.HostsWithKubeVIP(all)
