@@ -1,9 +1,11 @@
 package chain_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
@@ -49,6 +51,31 @@ func TestALongLeaseTakesLongerToPassOn(t *testing.T) {
 		objects.Leases.Value[1].Renewed, objects.Leases.Value[1].Seconds = objects.LeasesAt.Add(-age*time.Second), 137
 		if links := chain.OfHost(w.Facts.Config, w.Facts.Hosts[0]).Links; links[len(links)-1].State != want {
 			t.Errorf("a lease of %d s: got %+v, want %s", age, links, want)
+		}
+	}
+}
+
+func TestALinkNeedsARequestOrARenewalToPass(t *testing.T) {
+	noPort := func(o *cluster.APIObjects) { o.Workloads.Value.ServiceIP = cluster.NodeRequest{} }
+	for name, c := range map[string]struct {
+		link   cluster.LinkName
+		change func(*cluster.APIObjects)
+		want   chain.LinkState
+	}{
+		"a Service that responds":  {cluster.LinkServices, func(*cluster.APIObjects) {}, working},
+		"a Service without a port": {cluster.LinkServices, noPort, chain.Unknown},
+		"no port, and a proxy that fails": {cluster.LinkServices, func(o *cluster.APIObjects) {
+			noPort(o)
+			o.Workloads.Value.AddOns = []cluster.AddOnPod{{Link: cluster.LinkServices, Node: o.Nodes.Value[0].Name, Pod: "kube-system/kube-proxy-x", Failure: "CrashLoopBackOff"}}
+		}, chain.Broken},
+		"a lease without a renewal time": {cluster.LinkControllers, func(o *cluster.APIObjects) { o.Leases.Value[1].Renewed = time.Time{} }, chain.Unknown},
+	} {
+		w := stories.HealthyControlPlane().WithPrograms().WithWorkloads()
+		w.EachObjects(c.change)
+		links := chain.Of(w.Facts)[0].Links
+		l := links[slices.IndexFunc(links, func(l chain.Link) bool { return l.Name == c.link })]
+		if l.State != c.want || l.Why.IsZero() != l.State.Passed() {
+			t.Errorf("%s: got %+v, want %s", name, l, c.want)
 		}
 	}
 }

@@ -93,7 +93,8 @@ func MayRenameLease(arg string) bool {
 	return strings.HasPrefix(arg, "--config") && !strings.HasPrefix(arg, "--configure-") || strings.HasPrefix(arg, "--leader-elect-resource-")
 }
 
-// LeaseState judges a leader's lease as a host has seen it. It is Unknown while another instance may still take over.
+// LeaseState judges a leader's lease as a host has seen it. It is Unknown while another instance may still take over,
+// and if the lease has no renewal time.
 func LeaseState(facts cluster.HostFacts, l cluster.LeaseState, all []cluster.HostFacts) verdict.Outcome {
 	seen, known := LeasesSeenBy(facts)
 	if !known {
@@ -104,7 +105,11 @@ func LeaseState(facts cluster.HostFacts, l cluster.LeaseState, all []cluster.Hos
 	own, api := programNamed(facts, l.Name), h.program(cluster.LinkAPIServer)
 	hadTime := own.Running() && api.Running() && !h.mayBeRecent(own.Since, takeover) && !h.mayBeRecent(api.Since, takeover)
 	switch {
-	case !elects || l.Renewed.IsZero() || age <= TakeoverTime:
+	case !elects:
+		return verdict.Passed
+	case l.Renewed.IsZero():
+		return verdict.Unknown
+	case age <= TakeoverTime:
 		return verdict.Passed
 	case age > AbandonedLeaseAge || hadTime:
 		return verdict.Failed

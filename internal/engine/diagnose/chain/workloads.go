@@ -222,7 +222,11 @@ func (h host) services(w cluster.Workloads) Link {
 		}
 		return h.withAddOn(l, w.AddOns, cluster.LinkServices, cluster.LinkPodNetwork) // some network plugins replace the proxy
 	}
-	return h.serviceProxy()
+	l := h.serviceProxy()
+	if l.State.Passed() && !w.ServiceIP.Succeeded() {
+		return Link{State: Unknown, Why: i18n.Textf("the Service kubernetes has no port to connect to")}
+	}
+	return l
 }
 
 // serviceProxy judges the proxy's pod. The rules that it has left behind keep working, but no longer follow the Services.
