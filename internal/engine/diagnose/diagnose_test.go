@@ -179,3 +179,25 @@ func TestNoRebuildIsSuggestedWithoutASource(t *testing.T) {
 		t.Errorf("got %q, want the command that lists the sources", got)
 	}
 }
+
+// Only the dbs say who votes, and a learner's disk does not count toward the quorum that a replacement needs.
+func TestNoMemberIsReplacedWithoutAMemberList(t *testing.T) {
+	for name, c := range map[string]struct {
+		world  *stories.World
+		unread []string
+		want   diagnose.Scenario
+	}{
+		"no db is read":     {stories.Serving().Gone("m1").Dead("m2", "m3"), []string{"m2", "m3"}, diagnose.Unreachable},
+		"one db is read":    {stories.Serving().Gone("m1").Dead("m2", "m3"), []string{"m2"}, diagnose.Stopped},
+		"no member is lost": {stories.Serving().Dead("m1", "m2", "m3"), []string{"m1", "m2", "m3"}, diagnose.Stopped},
+	} {
+		for _, m := range c.unread {
+			c.world.Member(m).Disk.Value.DB = cluster.Unknown[cluster.DB]("timed out")
+		}
+		d := diagnose.Diagnose(c.world.Facts)
+		if d.Scenario != c.want || strings.HasPrefix(d.Next, "salvor diagnose") != (c.want == diagnose.Unreachable) {
+			t.Errorf("%s: got %s with next step %q, want %s", name, d.Scenario, d.Next, c.want)
+		}
+		t.Log(d.Summary, d.Level, d.Allowed)
+	}
+}

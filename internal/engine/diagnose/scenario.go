@@ -32,11 +32,21 @@ func scenario(v view.Cluster, findings []rules.Finding) Scenario {
 		if len(v.InState(cluster.StateNoQuorum)) >= v.Quorum {
 			return Blocked // the members run but cannot reach each other
 		}
+		if wouldReplaceWithoutMemberList(v) {
+			return Unreachable
+		}
 		return Stopped
 	case len(v.IntactVoters())+v.UnobservedVoters() >= v.Quorum:
 		return Unreachable // the unobserved members could form a quorum, so the loss may not be permanent
 	}
 	return ""
+}
+
+// wouldReplaceWithoutMemberList reports whether a member cannot come back, and no db that could be read lists the
+// voters. One of the others may be a learner, so they may never form the quorum that a replacement needs.
+func wouldReplaceWithoutMemberList(v view.Cluster) bool {
+	isListUnread := len(v.MemberList) == 0 && slices.ContainsFunc(v.IntactVoters(), view.Member.HasUnreadDB)
+	return isListUnread && len(v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateOtherCluster)) > 0
 }
 
 // scenarioOfData completes the scenario once the source is chosen.
@@ -111,18 +121,11 @@ func hasUnreadMemberData(v view.Cluster) bool {
 		if m.Reached && !m.Facts.Disk.OK && knownToRun {
 			return true
 		}
-		if m.Reached && hasUnreadDB(m) && v.SameLineage(m) {
+		if m.Reached && m.HasUnreadDB() && v.SameLineage(m) {
 			return true
 		}
 	}
 	return false
-}
-
-// hasUnreadDB reports whether a member's db exists but could not be read, because of a timeout or
-// missing permissions. That does not count as damage.
-func hasUnreadDB(m view.Member) bool {
-	d := m.Facts.Disk
-	return d.OK && d.Value.State == cluster.DirData && !d.Value.DB.OK && !slices.ContainsFunc(d.Value.Damage, view.AffectsDB)
 }
 
 // hasCritical reports whether there is a critical finding that is more than merely possible.

@@ -34,7 +34,7 @@ func unreachableHosts(v view.Cluster) (hosts []string) {
 func unreadableMembers(v view.Cluster) []string {
 	var out []string
 	for _, m := range v.Members {
-		filesUnread := !m.Facts.Disk.OK && m.State != cluster.StateServing && m.State != cluster.StateLearner || hasUnreadDB(m)
+		filesUnread := !m.Facts.Disk.OK && m.State != cluster.StateServing && m.State != cluster.StateLearner || m.HasUnreadDB()
 		if m.Reached && !m.Unmounted() && (m.State == cluster.StateUnknown || filesUnread && !v.QuorumServing) {
 			out = append(out, m.Config.Name)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// remains returns the dbs that cannot be used with their own WAL: damaged ones, which need page recovery,
+// remains returns the dbs that cannot be used with their own WAL: damaged or unread ones, which need page recovery,
 // and intact ones whose WAL is missing or from another history.
 func remains(v view.Cluster) (out []Candidate) {
 	for _, m := range v.Members {
@@ -76,6 +76,9 @@ func pageRecoveryOf(m view.Member) Candidate {
 	c := Candidate{ID: "remains:" + m.Config.Name, Kind: FromPages, Host: m.Config.Host, Member: m.Config.Name, Path: m.Config.DataDir,
 		At: modTime(m.Facts.Disk), Revision: cluster.Unknown[int64]("the db is damaged; the revision is known only after page recovery"),
 		Integrity: Partial, DB: m.Config.Name, NeedsPageRecovery: !m.UsableDB(), Why: describeRemains(m)}
+	if m.HasUnreadDB() {
+		c.Revision = cluster.Unknown[int64]("the db could not be read")
+	}
 	if _, hasWAL := m.Log(); hasWAL && c.NeedsPageRecovery {
 		c.Log = m.Config.Name // replayed on the recovered db as far as possible
 	}
@@ -94,6 +97,8 @@ func pageRecoveryOf(m view.Member) Candidate {
 func describeRemains(m view.Member) i18n.Text {
 	source := "remains:" + m.Config.Name
 	switch {
+	case m.HasUnreadDB():
+		return i18n.Textf("never chosen automatically: the db could not be read, and may be intact. Make it readable first; --source %s recovers the pages that can be read", cmdline.QuoteShell(source))
 	case !m.UsableDB():
 		return i18n.New("candidate.remains",
 			"never chosen automatically: the db is damaged. Its readable pages can be recovered, but there is no way to tell what is missing. Look for a backup first; --source %s selects it", cmdline.QuoteShell(source))
@@ -110,6 +115,8 @@ func describeRemains(m view.Member) i18n.Text {
 // remainsDoubt says why the remains of a member's files may lack writes.
 func remainsDoubt(m view.Member) i18n.Text {
 	switch {
+	case m.HasUnreadDB():
+		return i18n.Textf("The db of %s could not be read, so it is recovered page by page and cannot be verified. Objects may be missing, damaged or outdated, and deleted objects may reappear.", m.Config.Name)
 	case !m.UsableDB():
 		return i18n.New("candidate.remains-doubt",
 			"This data comes from the readable pages of the damaged db of %s and cannot be verified. Objects may be missing, damaged or outdated, and deleted objects may reappear.", m.Config.Name)

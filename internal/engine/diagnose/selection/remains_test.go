@@ -1,6 +1,7 @@
 package selection
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -22,6 +23,19 @@ func TestDBWithinAWALMustHaveItsTerm(t *testing.T) {
 		db := cluster.DB{ConsistentIndex: c.index, Term: c.term, Members: []cluster.MemberEntry{{ID: 1}}}
 		if got := dbMatchesWAL(db, m); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestAnUnreadDBIsNotCalledDamaged(t *testing.T) {
+	for want, damage := range map[string][]cluster.Damage{"could not be read": {{Kind: cluster.DamageTornTail}}, "damaged": {{Kind: cluster.DamageDB}}} {
+		var m view.Member
+		m.Facts.Disk = cluster.Is(cluster.DataDir{State: cluster.DirData, DB: cluster.Unknown[cluster.DB]("permission denied"), Damage: damage})
+		c := pageRecoveryOf(m)
+		for _, text := range []string{c.Why.String(), c.Revision.Why, remainsDoubt(m).String()} {
+			if first, _, _ := strings.Cut(text, ". "); !strings.Contains(first, want) || strings.Contains(first, "damaged") != (want == "damaged") {
+				t.Errorf("damage %v: got %q, want %q", damage, text, want)
+			}
 		}
 	}
 }

@@ -115,6 +115,13 @@ func (m Member) UsableDB() bool {
 	return !slices.ContainsFunc(d.Value.Damage, AffectsDB)
 }
 
+// HasUnreadDB reports whether a member's db exists but could not be read, because of a timeout or
+// missing permissions. That does not count as damage.
+func (m Member) HasUnreadDB() bool {
+	d := m.Facts.Disk
+	return d.OK && d.Value.State == cluster.DirData && !d.Value.DB.OK && !slices.ContainsFunc(d.Value.Damage, AffectsDB)
+}
+
 // AffectsDB reports whether damage makes the db unreadable.
 func AffectsDB(d cluster.Damage) bool {
 	return d.Kind == cluster.DamageDB || d.Kind == cluster.DamageDBMissing || d.Kind == cluster.DamageDBTruncated
