@@ -153,7 +153,8 @@ func (w *world) observe() {
 			w.Fatal(err)
 		}
 		f.Members = append(f.Members, cluster.MemberFacts{Name: m.Name, Live: cluster.Is(cluster.LiveMember{ClusterID: 7, MemberID: cluster.ID(i + 1), Leader: 1,
-			Revision: r.Header.Revision, Members: cluster.Is(list), Alarms: cluster.Is[[]cluster.Alarm](nil)})})
+			Revision: r.Header.Revision, Members: cluster.Is(list), Alarms: cluster.Is[[]cluster.Alarm](nil)}),
+			Start: cluster.Is(cluster.NextStart{DataDir: m.DataDir})})
 	}
 	w.Facts = cluster.Facts{Config: w.Plan.Config, Hosts: []cluster.HostFacts{f}}
 }

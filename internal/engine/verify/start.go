@@ -9,19 +9,17 @@ import (
 )
 
 // nextStart checks that no member's next start would undo the recovery. It returns nothing if the
-// start configuration was not observed.
+// plan expects no members.
 func (v verifier) nextStart() []casefile.Check {
 	var wrong, unknowns []i18n.Text
 	var evidence verdict.Evidence
 	for _, name := range v.Plan.Expect.Members {
-		m, ok := v.Facts.Member(name)
-		if !ok || !m.Start.OK && m.Start.Why == "" { // it was not observed, and no attempt failed
-			continue
-		}
-		evidence = append(evidence, verdict.Lookup(name, &m, "nextStart")...)
+		m, _ := v.Facts.Member(name) // a member without facts has an unknown start
+		seen := verdict.Lookup(name, &m, "nextStart")
+		evidence = append(evidence, seen...)
 		switch s, known := m.Start.Get(); {
 		case !known:
-			unknowns = append(unknowns, about(name, m.Start.Explain()))
+			unknowns = append(unknowns, seen.Missing())
 		case len(s.Forced) > 0 && v.Plan.Config.Embedded():
 			wrong = append(wrong, i18n.Textf("%s has cluster-reset in %s", name, strings.Join(s.Forced, ", ")))
 		case len(s.Forced) > 0:

@@ -34,7 +34,22 @@ func TestNextStart(t *testing.T) {
 		}
 	}
 	if got := (verifier{}).nextStart(); got != nil {
-		t.Errorf("without start facts: got %+v, want no check", got)
+		t.Errorf("without members: got %+v, want no check", got)
+	}
+}
+
+func TestNextStartNeedsEveryMember(t *testing.T) {
+	sound := cluster.MemberFacts{Name: "m1", Start: cluster.Is(cluster.NextStart{DataDir: "/d"})}
+	for name, members := range map[string][]cluster.MemberFacts{
+		"an unreachable member": {sound},
+		"an unobserved start":   {sound, {Name: "m2"}},
+		"no facts at all":       nil,
+	} {
+		v := verifier{}
+		v.Plan.Expect.Members, v.Facts.Hosts = []string{"m1", "m2"}, []cluster.HostFacts{{Members: members}}
+		if got := v.nextStart(); len(got) != 1 || got[0].Result != casefile.NotKnown || !got[0].Blocks() || !strings.Contains(got[0].Text.String(), "m2") {
+			t.Errorf("%s: got %+v, want an unknown result that names m2", name, got)
+		}
 	}
 }
 

@@ -29,7 +29,7 @@ func observed(f cluster.Facts) workflow.Observation {
 
 // TestNoVerdictGainsFromLessEvidence makes each fact of each incident unknown in turn: on one host, and then on
 // all. It also takes each host away. No verdict may become good, and none may stay good if it has named that fact.
-// An ordinary run tries every fact on the sound clusters and the past faults, and a sample of them on the others.
+// An ordinary run tries every fact on the sound cluster, the stories and the past faults, and a sample of them on the fixtures.
 func TestNoVerdictGainsFromLessEvidence(t *testing.T) {
 	all, every := incidents(t), sample.Size(150, 1)
 	for i, name := range slices.Sorted(maps.Keys(all)) {
@@ -37,7 +37,7 @@ func TestNoVerdictGainsFromLessEvidence(t *testing.T) {
 			t.Parallel()
 			f := all[name]
 			before := verdictsOn(t.Context(), f)
-			inFull := strings.HasPrefix(name, "sound") || strings.HasPrefix(name, "unsafe verdict")
+			inFull := !strings.HasPrefix(name, "fixture ") && !strings.HasPrefix(name, "recorded ")
 			for j, gap := range gapsIn(&f) {
 				if (i+j)%every != 0 && !inFull {
 					continue
@@ -77,10 +77,24 @@ func incidents(t *testing.T) map[string]cluster.Facts {
 	if err != nil {
 		t.Fatal(err)
 	}
+	for _, f := range all {
+		addNextStarts(f)
+	}
 	for name, x := range recorded {
 		all["recorded "+name] = x.Facts
 	}
 	return all
+}
+
+// addNextStarts gives a sound next start to the members whose story tells none. No verification could pass without it.
+func addNextStarts(f cluster.Facts) {
+	for _, h := range f.Hosts {
+		for i, m := range h.Members {
+			if configured, _ := f.Config.Member(m.Name); !m.Start.OK && m.Start.Why == "" {
+				h.Members[i].Start = cluster.Is(cluster.NextStart{DataDir: configured.DataDir})
+			}
+		}
+	}
 }
 
 // unreadWAL returns a cluster whose lost leader m3 may have acknowledged entry 101, which only m2 has stored.
