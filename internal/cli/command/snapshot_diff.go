@@ -35,7 +35,7 @@ that they carry. This is what you lose by restoring A instead of B. With --no-ro
 only changes that would have to be redone by hand are listed. Use -o csv to get one
 row per object. The exit code is 3 if A and B differ.
 
-A and B can also be a backup (vault:newest, vault:ID, velero:FILE), the running etcd
+A and B can also be a backup (vault:last-backup, vault:ID, velero:FILE), the running etcd
 (live), or a source that diagnose lists (survivor:MEMBER, snapshot:HOST:PATH,
 copy:HOST:PATH). For these, only Kubernetes objects are compared.
 
