@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/kube/fielddiff"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
@@ -40,7 +41,7 @@ func (c *Change) Describe() {
 func describe(r worklist.Ref, before, after map[string]any, paths []fielddiff.Path) (all []Field) {
 	before, after = essence(r, before), essence(r, after)
 	var shownBefore, shownAfter map[string]any
-	if mayShow := func(p fielddiff.Path) bool { return !isSecret(r, p) }; slices.ContainsFunc(paths, mayShow) {
+	if mayShow := func(p fielddiff.Path) bool { return !recreate.IsSecretField(r, p) }; slices.ContainsFunc(paths, mayShow) {
 		shownBefore, shownAfter = objectdiff.ConcealedAt(before, paths), objectdiff.ConcealedAt(after, paths)
 	}
 	for _, p := range paths {
@@ -53,17 +54,13 @@ func describe(r worklist.Ref, before, after map[string]any, paths []fielddiff.Pa
 		}
 		from, to := p.Get(shownBefore), p.Get(shownAfter)
 		isConcealed := reflect.DeepEqual(from, to) && !reflect.DeepEqual(p.Get(before), p.Get(after))
-		f.Secret = isSecret(r, p) || isConcealed
+		f.Secret = recreate.IsSecretField(r, p) || isConcealed
 		if !f.Secret {
 			f.show(from, to)
 		}
 		all = append(all, f)
 	}
 	return all
-}
-
-func isSecret(r worklist.Ref, p fielddiff.Path) bool {
-	return r.Is("/Secret") && p.String() != "immutable" && p.String() != "type"
 }
 
 func (f *Field) show(from, to any) {

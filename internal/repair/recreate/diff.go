@@ -25,13 +25,18 @@ func Differences(r worklist.Ref, before, after map[string]any) []Difference {
 // AllDifferences is like Differences, but ignores no field.
 func AllDifferences(r worklist.Ref, before, after map[string]any) (all []Difference) {
 	for _, f := range fielddiff.Compare(before, after) {
-		path := f.Path.String()
-		isSecret := r.Is("/Secret") && path != "type" && path != "immutable"
+		isSecret := IsSecretField(r, f.Path)
 		if !equalJSON(f.From, f.To) {
-			all = append(all, Difference{path, formatValue(f.From, isSecret), formatValue(f.To, isSecret)})
+			all = append(all, Difference{f.Path.String(), formatValue(f.From, isSecret), formatValue(f.To, isSecret)})
 		}
 	}
 	return all
+}
+
+// IsSecretField reports whether the value of a field must not be shown. That includes a Secret's metadata, where
+// tools keep copies of its data.
+func IsSecretField(r worklist.Ref, p fielddiff.Path) bool {
+	return r.Is("/Secret") && p.String() != "type" && p.String() != "immutable"
 }
 
 // forComparison returns a copy of an object in which an original and its restored copy are equal.
