@@ -334,7 +334,7 @@ func TestIntegrationGuideUndo(t *testing.T) {
 	s.kubectl("delete -n shop svc web")
 	self, err := os.Executable()
 	check(t, err)
-	names := map[string]string{"3f9a1c2e": image, "g77b0d415": group, "c41e08b7": s.newestChange("svc/web"), "/root/cases": s.at("cases")}
+	names := map[string]string{"3f9a1c2e5b70": image, "g77b0d415c9e2": group, "c41e08b7938c": s.newestChange("svc/web"), "/root/cases": s.at("cases")}
 	guides.Shell{Root: "../..", Dir: s.dir, Salvor: self, Env: []string{faultsEnv + "={}", "SALVOR_CASES=" + s.at("cases")}, Names: names, Update: *update}.Run(t, "bad-changes")
 	s.wantField(shopDeployment, shopImage, "web:1.4")
 	s.wantField(shopDeployment, "spec replicas", "3")

@@ -74,7 +74,7 @@ func writeChangeRows(ui *console.UI, out io.Writer, rows []changeRow) {
 		}
 	}
 	line := func(id, at, by, what string) {
-		fmt.Fprintln(w, cluster.PrintableLine(fmt.Sprintf("%-9s  %-*s  %-*s  %s", id, len(layout), at, min(byWidth, 28), by, what)))
+		fmt.Fprintln(w, cluster.PrintableLine(fmt.Sprintf("%-13s  %-*s  %-*s  %s", id, len(layout), at, min(byWidth, 28), by, what)))
 	}
 	line("ID", ui.Sprintf("TIME"), ui.Sprintf("BY"), ui.Sprintf("CHANGE"))
 	for i, r := range rows {

@@ -48,7 +48,7 @@ object is deleted only if you name the ID of its creation, or add --allow-delete
 The plan comes from a server-side dry run. It is shown for approval and saved as a case,
 so "salvor case resume" and "salvor case rollback" work on it. The exit code is 13 if
 the affected workloads do not become ready.`,
-		Example: `  salvor undo 3f9a1c2e 77b0d415
+		Example: `  salvor undo 3f9a1c2e5b70 77b0d415c9e2
   salvor undo deploy/web -n shop --since 15:04
   salvor undo -n shop --since 10m
   salvor undo --rewind CASE`,
@@ -115,7 +115,10 @@ func (o *undoOptions) request(ctx context.Context, sess *session.Session, fleet 
 	}
 	q.WithoutFields = true
 	l, err := o.read(ctx, sess, fleet, q)
-	isMissing := func(id string) bool { return len(changes.Find(l.Changes, id)) == 0 }
+	isMissing := func(id string) bool {
+		whole, err := changes.Resolve(l.Changes, id)
+		return whole == "" && err == nil
+	}
 	if err == nil && q.Since.IsZero() && o.rewind == "" && slices.ContainsFunc(o.ids, isMissing) {
 		q.Since = l.Since.Add(-longSearch)
 		l, err = history.Read(ctx, fleet, q)
@@ -132,16 +135,25 @@ func (o *undoOptions) request(ctx context.Context, sess *session.Session, fleet 
 	if len(o.ids) == 0 {
 		return r, o.chooseAll(l, r.Chosen)
 	}
-	for _, id := range o.ids {
-		if isMissing(id) {
-			return r, i18n.WithHint(i18n.Errorf("no change %s was found", id),
+	return r, o.chooseByID(l, r.Chosen)
+}
+
+// chooseByID chooses the changes that the IDs name.
+func (o *undoOptions) chooseByID(l history.List, chosen map[string]bool) error {
+	for _, typed := range o.ids {
+		id, err := changes.Resolve(l.Changes, typed)
+		if err != nil {
+			return err
+		}
+		if id == "" {
+			return i18n.WithHint(i18n.Errorf("no change %s was found", typed),
 				"check the ID in `salvor cluster changes`; for an older change, add --since TIME")
 		}
 		for _, c := range changes.Find(l.Changes, id) {
-			r.Chosen[c.ID] = r.Chosen[c.ID] || c.ID == id
+			chosen[c.ID] = chosen[c.ID] || c.ID == id
 		}
 	}
-	return r, nil
+	return nil
 }
 
 // chooseAll chooses every change of a list, which must be complete and unambiguous.

@@ -198,8 +198,6 @@ func idOf(w Write, distinction string) string {
 	return hex.EncodeToString(sum[:idLength/2])
 }
 
-const idLength = 8
-
 func uidOf(body map[string]any) string { return edit.Text(body, "metadata", "uid") }
 
 // versions decodes the object before and after the change. A version that is absent or unknown is nil.

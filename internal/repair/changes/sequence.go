@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/repair/deletions"
 )
 
@@ -43,7 +44,7 @@ func byID(all []Change) map[string]Change {
 }
 
 // Distinguish assigns another ID to a change whose ID a later one has too. That happens after a rewind, when a write
-// replaces the same revision as one that was taken away, and by chance. all is oldest first.
+// replaces the same revision as one that was taken away. all is oldest first.
 func Distinguish(all []Change) {
 	taken := map[string]bool{}
 	for i := range slices.Backward(all) {
@@ -84,13 +85,41 @@ func Arrange(all []Change) []Change {
 	return group(all)
 }
 
-// IsID reports whether a text has the form of the ID of a change or a group.
+const (
+	// idLength is the number of hex digits in an ID. The chance that one of a million other changes has the same
+	// ID is less than 1 in 250 million.
+	idLength = 12
+	// shortIDLength is how many of them a user must type.
+	shortIDLength = 8
+)
+
+// ShortID returns the shortest accepted form of the change's ID, which is the one in the cases of earlier releases.
+func (c Change) ShortID() string { return c.ID[:min(len(c.ID), shortIDLength)] }
+
+// IsID reports whether a text has the form of the ID of a change or a group, which may be shortened.
 func IsID(text string) bool {
 	id := strings.TrimPrefix(text, groupPrefix)
-	return len(id) == idLength && strings.Trim(id, "0123456789abcdef") == ""
+	return len(id) >= shortIDLength && len(id) <= idLength && strings.Trim(id, "0123456789abcdef") == ""
 }
 
-// Find returns the changes that an ID names. all is newest first. A group begins at the change in its ID, so
+// Resolve returns the whole form of an ID that may be shortened, or "" if no change has it. It is an error if
+// several have.
+func Resolve(all []Change, id string) (whole string, err error) {
+	digits := strings.TrimPrefix(id, groupPrefix)
+	var candidates []string
+	for _, c := range all {
+		if rest, matches := strings.CutPrefix(c.ID, digits); matches {
+			whole = id + rest
+			candidates = append(candidates, whole+" ("+c.Object.String()+")")
+		}
+	}
+	if len(candidates) > 1 {
+		return "", i18n.Errorf("the ID %s is ambiguous: use one of %s", id, strings.Join(candidates, ", "))
+	}
+	return whole, nil
+}
+
+// Find returns the changes that a whole ID names. all is newest first. A group begins at the change in its ID, so
 // that it means the same for any start of the list.
 func Find(all []Change, id string) (found []Change) {
 	own, isGroup := strings.CutPrefix(id, groupPrefix)

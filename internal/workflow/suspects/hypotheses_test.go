@@ -114,3 +114,14 @@ func TestNoUndoIsPrintedForAChangeWhoseContentIsGone(t *testing.T) {
 		t.Errorf("got the IDs %q, want only that of the change that can be undone", got)
 	}
 }
+
+func TestUndoWithAShortIDCountsAsTried(t *testing.T) {
+	var q Question
+	q.Facts.Config.Inquiry.Tried = []string{"undo the change 0123abcd to ConfigMap coredns"}
+	for id, want := range map[string]bool{"0123abcd4567": true, "0123abce4567": false} {
+		h := hypothesis{changes: []changes.Change{{ID: id, Object: worklist.Ref{Kind: "ConfigMap", Name: "coredns"}}}}
+		if got := q.hasTried(h); got != want {
+			t.Errorf("%s was tried: %v, want %v", id, got, want)
+		}
+	}
+}

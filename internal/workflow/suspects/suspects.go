@@ -5,6 +5,7 @@ package suspects
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -164,7 +165,11 @@ func Tried(repairs []diagnose.Outage) (entries []string) {
 }
 
 func (q Question) hasTried(h hypothesis) bool {
-	return slices.Contains(q.Facts.Config.Inquiry.Tried, h.text().String())
+	text, tried := h.text().String(), q.Facts.Config.Inquiry.Tried
+	withShortID := func(c changes.Change) bool {
+		return slices.Contains(tried, strings.Replace(text, c.ID, c.ShortID(), 1))
+	}
+	return slices.Contains(tried, text) || slices.ContainsFunc(h.changes, withShortID)
 }
 
 // dryRun reports whether the undo of a hypothesis would write any of its objects.
