@@ -2,6 +2,7 @@ package recreate
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -169,27 +170,60 @@ func (a *API) Contents(ctx context.Context, r worklist.Ref, live map[string]any)
 }
 
 func (a *API) namespaceContents(ctx context.Context, name string) ([]string, error) {
-	roots, err := a.GroupVersionPaths(ctx)
+	all, err := a.Collections(ctx, name, "list")
+	for _, r := range all {
+		if held, err := a.sample(ctx, r); err != nil || len(held) > 0 {
+			return held, err
+		}
+	}
+	return nil, err
+}
+
+// Collections returns a reference without a name for each resource of a namespace that supports the verbs.
+func (a *API) Collections(ctx context.Context, namespace string, verbs ...string) (all []worklist.Ref, err error) {
+	versions, err := a.groupVersions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for _, root := range roots {
-		all, err := a.Served(ctx, root)
-		if err != nil {
-			continue //nolint:nilerr // an unavailable API extension cannot be listed, and it blocks the namespace's deletion too
+	for _, v := range versions {
+		r := worklist.Ref{Namespace: namespace}
+		r.Group, r.Version = kube.SplitAPIVersion(v)
+		resources, err := a.Served(ctx, r.Root())
+		if err != nil && !isUnavailableExtension(err) {
+			return nil, err
 		}
-		group, version := kube.SplitAPIVersion(strings.TrimPrefix(strings.TrimPrefix(root, "/apis/"), "/api/"))
-		for _, s := range all {
-			if !s.Namespaced || strings.Contains(s.Name, "/") || !slices.Contains(s.Verbs, "list") {
-				continue
-			}
-			held, err := a.sample(ctx, worklist.Ref{Group: group, Version: version, Resource: s.Name, Kind: s.Kind, Namespace: name})
-			if err != nil || len(held) > 0 {
-				return held, err
+		for _, s := range resources {
+			r.Resource, r.Kind = s.Name, s.Kind
+			lacksVerb := slices.ContainsFunc(verbs, func(verb string) bool { return !slices.Contains(s.Verbs, verb) })
+			isKnown := slices.ContainsFunc(all, func(other worklist.Ref) bool { return other.ID() == r.ID() })
+			if s.Namespaced && !strings.Contains(s.Name, "/") && !lacksVerb && !isKnown {
+				all = append(all, r)
 			}
 		}
 	}
-	return nil, nil
+	return all, nil
+}
+
+// isUnavailableExtension reports whether the API server has answered a discovery request with an error. The garbage
+// collector leaves such a group out too, and it blocks the deletion of a namespace.
+func isUnavailableExtension(err error) bool {
+	_, isAnswer := errors.AsType[*client.StatusError](err)
+	return isAnswer
+}
+
+// groupVersions returns the served versions of all groups. A kind may be missing from its group's preferred one.
+func (a *API) groupVersions(ctx context.Context) (all []string, err error) {
+	roots, err := a.GroupVersionPaths(ctx)
+	for _, root := range roots {
+		preferred := strings.TrimPrefix(strings.TrimPrefix(root, "/apis/"), "/api/")
+		group, _ := kube.SplitAPIVersion(preferred)
+		versions, err := a.versions(ctx, group)
+		if err != nil && !isUnavailableExtension(err) {
+			return nil, err
+		}
+		all = append(all, versions...)
+	}
+	return all, err
 }
 
 // sample returns the names of up to three objects in a collection that are not created automatically.

@@ -15,8 +15,7 @@ import (
 const (
 	// orphanFinalizer keeps an object until the garbage collector has released its dependents.
 	orphanFinalizer = "orphan"
-	// collectorTimeout is how long the garbage collector gets for that. It goes first, because it knows the
-	// dependents of all kinds.
+	// collectorTimeout is how long the garbage collector gets for that.
 	collectorTimeout = 5 * time.Second
 )
 
@@ -39,12 +38,15 @@ func (m *creator) finishOrphaning(ctx context.Context, r worklist.Ref, set map[s
 	return err
 }
 
-// releaseDependents removes the references to a StatefulSet from the kinds of objects that its controller creates.
+// releaseDependents removes the references to a StatefulSet from all objects in its namespace.
 func (m *creator) releaseDependents(ctx context.Context, namespace, uid string) error {
-	for _, r := range []worklist.Ref{{Resource: "persistentvolumeclaims"}, {Resource: "pods"}, {Group: "apps", Resource: "controllerrevisions"}} {
-		r.Version, r.Namespace = "v1", namespace
+	collections, err := m.api.Collections(ctx, namespace, "list", "delete") // the garbage collector leaves any other alone
+	if err != nil {
+		return err
+	}
+	for _, r := range collections {
 		all, err := m.api.Metadata(ctx, r.Collection())
-		if err != nil {
+		if err != nil && !client.HasStatus(err, http.StatusNotFound) { // its CRD was just deleted
 			return err
 		}
 		for _, o := range all {

@@ -1,6 +1,7 @@
 package apiwrite
 
 import (
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 	"github.com/salvor-project/salvor/test/apiserver"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 const (
@@ -47,6 +49,21 @@ func (c *cluster) createOwned(r worklist.Ref, members string, owners ...any) fie
 	return created
 }
 
+// define creates a CRD, and returns a name for an object of its kind.
+func (c *cluster) define(kind, version string) worklist.Ref {
+	c.Helper()
+	r := ref("example.com", version, strings.ToLower(kind)+"s", kind, "default", "main")
+	crd, _ := widgetCRD()
+	crd.Name = r.Resource + "." + r.Group
+	c.createOwned(crd, fmt.Sprintf(`"spec": {"group": %q, "scope": "Namespaced", "names": {"plural": %q, "kind": %q},
+		"versions": [{"name": %q, "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object"}}}]}`, r.Group, r.Resource, kind, version))
+	wait.For(c.T, "the CRD", func() bool {
+		served, _ := c.Served(c.Context(), r.Root())
+		return len(served) > 0
+	})
+	return r
+}
+
 func TestIntegrationRecreationNeedsNoGarbageCollector(t *testing.T) {
 	t.Parallel()
 	c := withoutControllers(t)
@@ -60,6 +77,11 @@ func TestIntegrationRecreationNeedsNoGarbageCollector(t *testing.T) {
 		ref("", "v1", "pods", "Pod", "default", "db-0"):                                          `"spec": ` + podSpec,
 		ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "default", "data-db-0"): `"spec": ` + claimSpec,
 		ref("apps", "v1", "controllerrevisions", "ControllerRevision", "default", "db-1"):        `"revision": 1, "data": {}`,
+		ref("", "v1", "services", "Service", "default", "db"):                                    `"spec": {"clusterIP": "None"}`,
+		ref("", "v1", "configmaps", "ConfigMap", "default", "db"):                                "",
+		ref("policy", "v1", "poddisruptionbudgets", "PodDisruptionBudget", "default", "db"):      "",
+		c.define("Widget", "v1"):       "",
+		c.define("Gadget", "v1alpha1"): "", // not the group's preferred version
 	}
 	for r, members := range dependents {
 		c.createOwned(r, members, fields{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": uid},
