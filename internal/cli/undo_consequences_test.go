@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -23,6 +24,29 @@ func TestIntegrationUndoConsequences(t *testing.T) {
 		s.undoKeepsWhatWasEditedMeanwhile, s.undoesADefinitionAndItsResource, s.undoesAPolicyAndWhatItBlocks, s.undoReportsPodsThatDoNotRun} {
 		step()
 	}
+}
+
+func TestIntegrationUndoRecreatesAutoscaledClaims(t *testing.T) {
+	s := newAPIFixture(t)
+	s.kubectl("create namespace shop")
+	manifest := busyWorkload("StatefulSet", "db", "replicas: 2,") + strings.Replace(busyAutoscaler("StatefulSet", "db"), "maxReplicas: 1", "maxReplicas: 3", 1)
+	s.apply(manifest+`---
+{apiVersion: v1, kind: PersistentVolume, metadata: {name: disk}, spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce],
+  persistentVolumeReclaimPolicy: Retain, csi: {driver: example.com, volumeHandle: disk}}}
+---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-db-1}, spec: {accessModes: [ReadWriteOnce], volumeName: disk, resources: {requests: {storage: 1Gi}}}}`, "-n", "shop")
+	s.kubectl(`patch hpa db -n shop -p {"spec":{"minReplicas":2}}`)
+	raise := s.newestChange("hpa/db")
+	s.kubectl(`patch pvc data-db-1 -n shop -p {"metadata":{"finalizers":null}}`)
+	s.kubectl("delete -n shop hpa/db sts/db pvc/data-db-1")
+	undo := "undo --yes --wait 0 " + s.newestChange("hpa/db") + " " + s.newestChange("sts/db") + " " + s.newestChange("pvc/data-db-1")
+	s.wantOutput(exit.Stopped, undo+" "+raise[:8], "DELETES the PVCs data-db-1 of", "--accept-loss unknown")
+
+	const lower = `[{target: {kind: HorizontalPodAutoscaler}, merge: {spec: {minReplicas: 1}}}]`
+	check(t, os.WriteFile(s.at("lower.yaml"), []byte(lower), 0o600))
+	s.wantOutput(exit.Stopped, "undelete --all-in shop --yes --patch-file "+s.at("lower.yaml"), "deletes the PVCs data-db-1 of", "--accept-loss unknown")
+
+	s.wantOutput(exit.OK, undo, "recreate PersistentVolumeClaim shop/data-db-1", "!DELETES")
 }
 
 func (s apiFixture) statefulSet(name, spec string) {

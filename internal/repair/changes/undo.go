@@ -62,6 +62,17 @@ func Revert(live map[string]any, history []Change, chosen func(Change) bool, ove
 	return out, nil
 }
 
+// AsDeleted returns an object as it was at its last deletion. history is newest first. The result is empty, but not
+// nil, if that is unknown.
+func AsDeleted(history []Change) map[string]any {
+	if i := slices.IndexFunc(history, func(c Change) bool { return c.Action == Deleted }); i >= 0 {
+		if before, _, err := history[i].versions(); err == nil && before != nil {
+			return before
+		}
+	}
+	return map[string]any{}
+}
+
 // Differences compares what users set in two versions of an object.
 func Differences(r worklist.Ref, from, to map[string]any) []Field {
 	return describe(r, from, to, pathsOf(fielddiff.Diff(essence(r, from), essence(r, to))))

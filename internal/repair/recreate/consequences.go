@@ -22,6 +22,8 @@ type Write struct {
 	Recreates bool
 	// WithTarget is true if an autoscaler is created by the same plan as its StatefulSet.
 	WithTarget bool `json:"-"`
+	// AsDeleted is from the Object that is created.
+	AsDeleted map[string]any `json:",omitzero"`
 }
 
 // AsWrite returns the write that makes the edit in a way: in place, by a deletion, or by a deletion and a creation.
@@ -55,7 +57,7 @@ func (w Write) OrphansPods() bool {
 }
 
 // Destroys names the data that Kubernetes deletes because of a write, which no rollback brings back. It is zero if
-// there is none. Every writer of objects asks it. planned are the writes of autoscalers that will precede this one.
+// there is none. Every writer of objects asks it. planned are the writes of autoscalers and PVCs that precede this one.
 // If the user may not read the objects that decide this, the write counts as a loss.
 func (a *API) Destroys(ctx context.Context, w Write, planned ...Write) (i18n.Text, error) {
 	near, err := a.surroundingsOf(ctx, w, planned)
@@ -72,7 +74,9 @@ func (a *API) Destroys(ctx context.Context, w Write, planned ...Write) (i18n.Tex
 type surroundings struct {
 	// claims has PVCs by name: those in the object's namespace, or the one of a volume.
 	claims map[string]map[string]any
-	// owners own those PVCs, directly or through each other.
+	// restored names the PVCs of that namespace that the same plan brings back with their data.
+	restored []string
+	// owners own the existing PVCs, directly or through each other.
 	owners []map[string]any
 	// pods are those of a StatefulSet's namespace, and autoscalers those that scale it.
 	pods        map[string]map[string]any
@@ -100,7 +104,7 @@ func (a *API) surroundingsOf(ctx context.Context, w Write, planned []Write) (nea
 		near.claims, errs[0] = a.byName(ctx, w.Namespace, "persistentvolumeclaims")
 		near.pods, errs[1] = a.byName(ctx, w.Namespace, "pods")
 		near.autoscalers, errs[2] = a.autoscalersOf(ctx, w.Ref, planned)
-		err = cmp.Or(errs[:]...)
+		near.restored, err = restoredClaims(w.Namespace, planned), cmp.Or(errs[:]...)
 	}
 	return near, err
 }

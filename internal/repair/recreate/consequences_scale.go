@@ -3,6 +3,7 @@ package recreate
 import (
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -38,25 +39,62 @@ func (w Write) scaledAway(near surroundings) i18n.Text {
 	if !deletesClaims(w.To, "whenScaled") {
 		return i18n.Text{}
 	}
-	wanted := wantedOrdinals(w.To)
-	kept := wanted
+	kept, keptOfRestored := wantedOrdinals(w.To), wantedOrdinals(w.To)
 	for _, autoscaler := range near.autoscalers {
 		kept.count = min(kept.count, autoscaler.fewestReplicas())
+		keptOfRestored.count = min(keptOfRestored.count, autoscaler.sinceDeletion().fewestReplicas())
 	}
-	lost := claimsOutside(Object{Ref: w.Ref, Body: w.From}, kept)
-	// An older PVC goes too if it has a pod that the StatefulSet adopts, or gets one before the autoscaler acts.
-	for _, template := range claimTemplates(w.To) {
-		for name := range near.claims {
-			suffix, fits := strings.CutPrefix(name, template+"-"+w.Name+"-")
-			i, err := strconv.Atoi(suffix)
-			hasPod := wanted.has(i) || near.pods[w.Name+"-"+suffix] != nil
-			if fits && err == nil && hasPod && !kept.has(i) && !slices.Contains(lost, name) {
-				lost = append(lost, name)
-			}
+	lost := slices.Concat(claimsOutside(Object{Ref: w.Ref, Body: w.From}, kept),
+		w.adoptedOutside(slices.Collect(maps.Keys(near.claims)), kept, near), w.adoptedOutside(near.restored, keptOfRestored, near))
+	slices.Sort(lost)
+	return claimsOf(w.Ref, slices.Compact(lost))
+}
+
+// adoptedOutside returns those PVCs beyond a range that have a pod which the StatefulSet adopts, or get one before
+// the autoscaler acts.
+func (w Write) adoptedOutside(claims []string, kept ordinals, near surroundings) (lost []string) {
+	set, wanted := Object{Ref: w.Ref, Body: w.To}, wantedOrdinals(w.To)
+	for _, name := range claims {
+		i, fits := ordinalOf(set, name)
+		hasPod := wanted.has(i) || near.pods[w.Name+"-"+strconv.Itoa(i)] != nil
+		if fits && hasPod && !kept.has(i) {
+			lost = append(lost, name)
 		}
 	}
-	slices.Sort(lost)
-	return claimsOf(w.Ref, lost)
+	return lost
+}
+
+// ordinalOf returns the pod of a StatefulSet that a PVC is named for, or false if there is none.
+func ordinalOf(set Object, claim string) (int, bool) {
+	for _, template := range claimTemplates(set.Body) {
+		suffix, fits := strings.CutPrefix(claim, template+"-"+set.Name+"-")
+		if i, err := strconv.Atoi(suffix); fits && err == nil {
+			return i, true
+		}
+	}
+	return 0, false
+}
+
+// sinceDeletion returns the creation of an autoscaler as an edit of the deleted one. A PVC that comes back with it is
+// put at risk only by what differs from then.
+func (w Write) sinceDeletion() Write {
+	switch {
+	case w.From != nil:
+	case w.AsDeleted != nil:
+		w.From = w.AsDeleted
+	default:
+		w.From = w.To
+	}
+	return w
+}
+
+func restoredClaims(namespace string, planned []Write) (names []string) {
+	for _, w := range planned {
+		if w.IsClaim() && w.Namespace == namespace {
+			names = append(names, w.Name)
+		}
+	}
+	return names
 }
 
 // autoscaledAway names the PVCs that an autoscaler's target may lose after a write of that autoscaler.
@@ -101,7 +139,7 @@ func claimsOf(owner worklist.Ref, names []string) i18n.Text {
 func (w Write) ScaledSet() (worklist.Ref, bool) {
 	name := edit.Text(w.To, "spec", "scaleTargetRef", "name")
 	set := worklist.Ref{Group: "apps", Version: "v1", Resource: "statefulsets", Kind: "StatefulSet", Namespace: w.Namespace, Name: name}
-	return set, w.Is("autoscaling/HorizontalPodAutoscaler") && isSetScaler(w.To)
+	return set, w.IsAutoscaler() && isSetScaler(w.To)
 }
 
 func isSetScaler(autoscaler map[string]any) bool {

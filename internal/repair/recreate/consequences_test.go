@@ -90,6 +90,10 @@ func TestConsequencesOfOtherObjects(t *testing.T) {
 		return near
 	}
 	withTarget := func(to map[string]any) Write { return Write{Edit: Edit{To: to}, WithTarget: true} }
+	restoredUnder := func(autoscaler Write) surroundings {
+		return surroundings{autoscalers: []Write{autoscaler}, restored: []string{"data-db-0", "data-db-1", "data-db-7", "data-other-2"}}
+	}
+	returns := func(deleted, to map[string]any) Write { return Write{Edit: Edit{To: to}, AsDeleted: deleted} }
 	recreation := func(service string) Write {
 		const spec = `{"spec": {"serviceName": %q, "persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Delete"}}}`
 		return Write{Ref: db, Edit: Edit{body(spec, "db"), body(spec, service)}, Recreates: true}
@@ -120,6 +124,13 @@ func TestConsequencesOfOtherObjects(t *testing.T) {
 		"the neighbor of a set":       {deletion, throughSet("8"), ""},
 		"a set with its autoscaler":   {scale(nil, set(3, "Delete")), under(nil, limits(1, 5, 50)), "PVCs data-db-1 of"},
 		"both, without earlier PVCs":  {scale(nil, set(3, "Delete")), surroundings{autoscalers: []Write{autoscale(nil, limits(1, 5, 50))}}, ""},
+		"all three as they were":      {scale(nil, set(3, "Delete")), restoredUnder(returns(nil, limits(1, 5, 50))), ""},
+		"all three, a higher maximum": {scale(nil, set(3, "Delete")), restoredUnder(returns(limits(1, 4, 50), limits(1, 5, 50))), ""},
+		"all three, a lower minimum":  {scale(nil, set(3, "Delete")), restoredUnder(returns(limits(3, 5, 50), limits(1, 5, 50))), "PVCs data-db-1 of"},
+		"all three, a lower maximum":  {scale(nil, set(3, "Delete")), restoredUnder(returns(limits(1, 5, 50), limits(1, 1, 50))), "PVCs data-db-1 of"},
+		"all three, another load":     {scale(nil, set(3, "Delete")), restoredUnder(returns(limits(1, 5, 50), limits(1, 5, 90))), "PVCs data-db-1 of"},
+		"all three, an unknown past":  {scale(nil, set(3, "Delete")), restoredUnder(returns(body("{}"), limits(1, 5, 50))), "PVCs data-db-1 of"},
+		"two, and an edited one":      {scale(nil, set(3, "Delete")), restoredUnder(autoscale(limits(3, 5, 50), limits(1, 5, 50))), "PVCs data-db-1 of"},
 		"a set above its maximum":     {scale(nil, set(3, "Delete")), under(nil, limits(1, 1, 50)), "PVCs data-db-1 of"},
 		"a set with an edited one":    {scale(nil, set(3, "Delete")), under(limits(3, 5, 50), limits(1, 5, 50)), "PVCs data-db-1 of"},
 		"an edit with a new one":      {scale(set(3, "Retain"), set(3, "Delete")), under(nil, limits(2, 5, 50)), "PVCs data-db-2 of"},

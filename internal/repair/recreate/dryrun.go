@@ -40,10 +40,10 @@ type Question struct {
 	Gone []string `json:"gone,omitempty"`
 	// Blocked are the objects of earlier batches that others need, and that cannot be created now.
 	Blocked []worklist.Need `json:"blocked,omitempty"`
-	// Autoscalers are the writes of autoscalers in earlier batches.
-	Autoscalers []Write       `json:"autoscalers,omitempty"`
-	Conflict    Conflict      `json:"conflict"`
-	Mode        worklist.Mode `json:"mode,omitempty"`
+	// Planned are the writes of autoscalers and PVCs in earlier batches.
+	Planned  []Write       `json:"planned,omitempty"`
+	Conflict Conflict      `json:"conflict"`
+	Mode     worklist.Mode `json:"mode,omitempty"`
 	// Rebind allows recreating a PVC that is not bound to its former volume.
 	Rebind bool `json:"rebind,omitempty"`
 	// Manager is the field manager name to write with.
@@ -87,6 +87,8 @@ type Tried struct {
 	related []Tried
 	// live is the object that a merge or a replacement changes, and result is the outcome of its dry run.
 	live, result map[string]any
+	// asDeleted is Object.AsDeleted.
+	asDeleted map[string]any
 }
 
 // ExplainDetail returns Detail, for printing.
@@ -99,8 +101,8 @@ type Answer struct {
 	Tried   []Tried         `json:"tried"`
 	Gone    []string        `json:"gone,omitempty"`
 	Blocked []worklist.Need `json:"blocked,omitempty"`
-	// Autoscalers, Gone and Blocked are for the next Question.
-	Autoscalers []Write `json:"autoscalers,omitempty"`
+	// Planned, Gone and Blocked are for the next Question.
+	Planned []Write `json:"planned,omitempty"`
 }
 
 // Try performs a server-side dry run. Objects that the API server rejects are reported in the
@@ -124,7 +126,7 @@ func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
 		err := InParallel(ctx, len(batch), func(i int) (err error) {
 			o := batch[i]
 			results[i], err = t.evaluate(ctx, &o)
-			results[i].Ref, results[i].Dependency = o.Ref, o.Dependency
+			results[i].Ref, results[i].Dependency, results[i].asDeleted = o.Ref, o.Dependency, o.AsDeleted
 			if err == nil {
 				results[i].Destroys, err = t.judge(ctx, results[i])
 			}
@@ -135,11 +137,11 @@ func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
 		}
 		for _, one := range results {
 			t.recordSkipped(one)
-			t.recordAutoscaler(one)
+			t.recordPlanned(one)
 			all = append(append(all, one.related...), one)
 		}
 	}
-	return Answer{System: system, Tried: all, Gone: t.Gone, Blocked: t.Blocked, Autoscalers: t.Autoscalers}, nil
+	return Answer{System: system, Tried: all, Gone: t.Gone, Blocked: t.Blocked, Planned: t.Planned}, nil
 }
 
 type dryRun struct {

@@ -30,6 +30,8 @@ type Object struct {
 	SourceClass worklist.Ref `json:"sourceClass,omitzero"`
 	// Intent is set if Body is an Edit's content. Recreated allows that, but only if an update is not possible.
 	Intent worklist.Change `json:"intent,omitempty"`
+	// AsDeleted is an autoscaler's content when it was deleted. It is nil if Body is known to be that.
+	AsDeleted map[string]any `json:"asDeleted,omitzero"`
 	// Snapshot is the newest VolumeSnapshot of a PVC.
 	Snapshot worklist.Need `json:"snapshot,omitzero"`
 }

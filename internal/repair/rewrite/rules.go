@@ -99,6 +99,9 @@ func (r Rules) Apply(o recreate.Object) (recreate.Object, Effect, error) {
 		effect.Patched = effect.Patched || !reflect.DeepEqual(out.Body, patched)
 		out.Body, effect.Rules = patched, append(effect.Rules, p.rule)
 	}
+	if effect.Patched && o.IsAutoscaler() {
+		out.AsDeleted = o.Body
+	}
 	m := mapper{r, map[string]bool{}}
 	m.mapObject(out)
 	effect.Rules = append(effect.Rules, slices.Sorted(maps.Keys(m.used))...)

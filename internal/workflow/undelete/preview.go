@@ -135,7 +135,7 @@ func DryRun(ctx context.Context, fleet *rpc.Fleet, from Pool, p Picked, c Choice
 		if a, err = h.Try(ctx, fleet.Config, q); err != nil {
 			return Preview{}, i18n.Errorf("query the API server on %s: %w", h.Name, err)
 		}
-		q.Gone, q.Blocked, q.Autoscalers = a.Gone, a.Blocked, a.Autoscalers
+		q.Gone, q.Blocked, q.Planned = a.Gone, a.Blocked, a.Planned
 		err = cmp.Or(p.choice.checkPatched(a.Tried), out.add(p, a.Tried, c.Contents))
 	}
 	return out, err

@@ -41,7 +41,7 @@ func (p *planner) try(ctx context.Context) error {
 		if err != nil {
 			return i18n.Errorf("query the API server on %s: %w", p.api.Name, err)
 		}
-		q.Gone, q.Blocked, q.Autoscalers = a.Gone, a.Blocked, a.Autoscalers
+		q.Gone, q.Blocked, q.Planned = a.Gone, a.Blocked, a.Planned
 		for _, tried := range a.Tried {
 			p.add(tried, byID[tried.ID()])
 		}
@@ -76,7 +76,7 @@ func (t target) object(mayRecreate bool) recreate.Object {
 	o := recreate.Object{Ref: t.Ref, Intent: worklist.Edited, Body: recreate.Edit{From: t.live, To: t.wanted}.Content()}
 	switch {
 	case t.live == nil:
-		o.Intent, o.Body = "", recreate.AsNew(t.Ref, t.wanted)
+		o.Intent, o.Body, o.AsDeleted = "", recreate.AsNew(t.Ref, t.wanted), t.asDeleted
 	case t.wanted == nil:
 		o.Intent = worklist.Removed
 	case mayRecreate:

@@ -91,6 +91,8 @@ type target struct {
 	worklist.Ref
 	live, wanted map[string]any
 	fields       []changes.Field
+	// asDeleted is set for an autoscaler that is recreated.
+	asDeleted map[string]any
 }
 
 // DryRun works out the undo of some changes on the live objects, and tries it on an API server.
@@ -182,7 +184,11 @@ func (p *planner) revert(history []changes.Change, live map[string]any) error {
 	case isTerminating:
 		p.skip(ref, recreate.Tried{Why: recreate.WhyTerminating}.ExplainWhy())
 	default:
-		p.targets = append(p.targets, target{ref, live, reverted.Body, reverted.Fields})
+		t := target{Ref: ref, live: live, wanted: reverted.Body, fields: reverted.Fields}
+		if !exists && ref.IsAutoscaler() {
+			t.asDeleted = changes.AsDeleted(history)
+		}
+		p.targets = append(p.targets, t)
 	}
 	return nil
 }

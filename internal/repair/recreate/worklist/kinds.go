@@ -42,6 +42,9 @@ func (r Ref) HasReplicas() bool {
 	return r.Is("apps/Deployment", "apps/StatefulSet", "apps/ReplicaSet", "/ReplicationController")
 }
 
+// IsAutoscaler reports whether r is a HorizontalPodAutoscaler.
+func (r Ref) IsAutoscaler() bool { return r.Is("autoscaling/HorizontalPodAutoscaler") }
+
 // IsJob reports whether r is a Job or a CronJob.
 func (r Ref) IsJob() bool { return r.Is("batch/Job", "batch/CronJob") }
 
