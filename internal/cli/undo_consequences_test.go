@@ -108,7 +108,7 @@ func (s apiFixture) rollbackKeepsClaims() {
 	s.statefulSet("queue", "replicas: 1, persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}")
 	s.kubectl("delete sts/queue -n shop --cascade=orphan")
 	dir := s.wantOutput(exit.OK, "undo --yes --wait 0 "+s.newestChange("sts/queue"))
-	s.wantOutput(exit.OK, "case rollback --yes "+dir, "UNCHANGED: 1", "would delete StatefulSet shop/queue")
+	s.wantOutput(exit.OK, "case rollback --yes "+dir, "UNCHANGED: 1", "would delete the PVCs data-queue-0")
 	s.wantField(set, "spec replicas", "1")
 }
 

@@ -3,7 +3,6 @@ package recreate
 import (
 	"cmp"
 	"context"
-	"maps"
 	"net/http"
 	"reflect"
 	"slices"
@@ -61,13 +60,18 @@ func (w Write) OrphansPods() bool {
 // If the user may not read the objects that decide this, the write counts as a loss.
 func (a *API) Destroys(ctx context.Context, w Write, planned ...Write) (i18n.Text, error) {
 	near, err := a.surroundingsOf(ctx, w, planned)
+	if err != nil {
+		return w.unchecked(err)
+	}
+	return w.destroys(near), nil
+}
+
+// unchecked is the result for a write whose surroundings could not be read.
+func (w Write) unchecked(err error) (i18n.Text, error) {
 	if client.HasStatus(err, http.StatusForbidden) {
 		return i18n.Textf("any data that depends on %s (the check was refused: %s)", w.String(), i18n.ErrorText(err)), nil
 	}
-	if err != nil {
-		return i18n.Text{}, i18n.Errorf("check which data depends on %s: %w", w.Ref, err)
-	}
-	return w.destroys(near), nil
+	return i18n.Text{}, i18n.Errorf("check which data depends on %s: %w", w.Ref, err)
 }
 
 // surroundings are the other objects on which the consequences of a write depend.
@@ -97,7 +101,7 @@ func (a *API) surroundingsOf(ctx context.Context, w Write, planned []Write) (nea
 		}
 	case w.cascades():
 		if !w.managesData() {
-			return a.dependents.get(w.Namespace, func() (surroundings, error) { return a.dependentsIn(ctx, w.Namespace) })
+			return a.dependentsIn(ctx, w.Namespace)
 		}
 	case w.Is("apps/StatefulSet") && deletesClaims(w.To, "whenScaled"):
 		var errs [3]error
@@ -166,21 +170,7 @@ func (w Write) deletedWith(near surroundings) i18n.Text {
 	if w.managesData() {
 		return i18n.Textf("%s with any data that it holds or manages", w.String())
 	}
-	uid, _ := Identity(w.From)
-	deleted := []string{uid}
-	for i := 0; i < len(deleted); i++ {
-		for _, o := range near.owners {
-			if uid, _ := Identity(o); hasOwnerUID(o, deleted[i]) && !slices.Contains(deleted, uid) {
-				deleted = append(deleted, uid)
-			}
-		}
-	}
-	owned := slices.DeleteFunc(slices.Sorted(maps.Keys(near.claims)), func(name string) bool { return !hasOwnerUID(near.claims[name], deleted...) })
-	return claimsOf(w.Ref, owned)
-}
-
-func hasOwnerUID(o map[string]any, uids ...string) bool {
-	return slices.ContainsFunc(edit.List(o, "metadata", "ownerReferences"), func(owner any) bool { return slices.Contains(uids, edit.Text(owner, "uid")) })
+	return claimsOf(w.Ref, near.claimsUnder(Object{Ref: w.Ref, Body: w.From}))
 }
 
 func intAt(body map[string]any, path ...string) int {

@@ -2,6 +2,7 @@ package apiwrite
 
 import (
 	"fmt"
+	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -47,6 +48,12 @@ func (c *cluster) createOwned(r worklist.Ref, members string, owners ...any) fie
 	created, _, err := c.Create(c.Context(), r.Collection(), body, client.WriteOptions{Manager: "people"})
 	c.must(err)
 	return created
+}
+
+func (c *cluster) reference(r worklist.Ref) fields {
+	o, _ := c.there(r)
+	uid, _ := recreate.Identity(o)
+	return fields{"apiVersion": r.APIVersion(), "kind": r.Kind, "name": r.Name, "uid": uid}
 }
 
 // define creates a CRD, and returns a name for an object of its kind.
@@ -140,16 +147,76 @@ func TestIntegrationRollbackLeavesWhatHasComeToOwnAClaim(t *testing.T) {
 	c.add(worklist.Created, role, c.parse(`"rules": []`))
 	_, err := Create(t.Context(), c.Client, c.Work, func(int) {})
 	c.must(err)
-	reference := func(r worklist.Ref) fields {
-		o, _ := c.there(r)
-		uid, _ := recreate.Identity(o)
-		return fields{"apiVersion": r.APIVersion(), "kind": r.Kind, "name": r.Name, "uid": uid}
-	}
 	between := ref("", "v1", "configmaps", "ConfigMap", "default", "between")
-	c.createOwned(between, "", reference(role))
-	c.createOwned(ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "default", "data"), `"spec": `+claimSpec, reference(between))
+	c.createOwned(between, "", c.reference(role))
+	c.createOwned(ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "default", "data"), `"spec": `+claimSpec, c.reference(between))
 	result, err := Undo(t.Context(), c.Client, c.Work, func(int) {})
 	if _, exists := c.there(role); err != nil || !exists || len(result.Left) != 1 || !strings.Contains(result.Left[0], "default/data") {
 		t.Errorf("got %+v and %v, want the role to stay because of the PVC", result, err)
+	}
+}
+
+func claimNamed(name string) worklist.Ref {
+	return ref("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", "default", name)
+}
+
+func TestIntegrationRollbackLeavesACustomResourceWithClaims(t *testing.T) {
+	t.Parallel()
+	c := withoutControllers(t)
+	widget := c.define("Widget", "v1")
+	direct, indirect := widget, widget
+	direct.Name, indirect.Name = "direct", "indirect"
+	for _, r := range []worklist.Ref{widget, direct, indirect} {
+		c.add(worklist.Created, r, fields{})
+	}
+	_, err := Create(t.Context(), c.Client, c.Work, func(int) {})
+	c.must(err)
+	c.createOwned(claimNamed("files"), `"spec": `+claimSpec, c.reference(direct))
+	c.createOwned(database(), setSpec, c.reference(indirect))
+	c.createOwned(claimNamed("data-db-0"), `"spec": `+claimSpec, c.reference(database()))
+	result, err := Undo(t.Context(), c.Client, c.Work, func(int) {})
+	c.must(err)
+	if len(result.Left) != 2 || !strings.Contains(result.Left[0], "PVCs data-db-0 of") || !strings.Contains(result.Left[1], "PVCs files of") {
+		t.Errorf("got %+v, want two objects to be listed with their PVCs", result)
+	}
+	for r, want := range map[worklist.Ref]bool{widget: false, direct: true, indirect: true} {
+		if _, exists := c.there(r); exists != want {
+			t.Errorf("%s exists: %v, want %v", r, exists, want)
+		}
+	}
+}
+
+func TestIntegrationRollbackRemovesAStatefulSetWithItsRestoredClaims(t *testing.T) {
+	t.Parallel()
+	c, claim, volume := withoutControllers(t), claimNamed("data-db-0"), ref("", "v1", "persistentvolumes", "PersistentVolume", "", "disk")
+	c.createOwned(volume, `"spec": {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "persistentVolumeReclaimPolicy": "Delete", "hostPath": {"path": "/data"}}`)
+	c.createOwned(claimNamed("data-db-7"), `"spec": `+claimSpec) // it gets no pod, and so no owner
+	c.add(worklist.Created, claim, c.parse(`"spec": `+strings.Replace(claimSpec, "{", `{"volumeName": "disk", `, 1)))
+	c.add(worklist.Created, database(), c.parse(setSpec))
+	_, err := Create(t.Context(), c.Client, c.Work, func(int) {})
+	c.must(err)
+	patch := func(r worklist.Ref, metadata fields) {
+		_, err := c.Do(t.Context(), http.MethodPatch, r.Path(), fields{"metadata": metadata}, nil)
+		c.must(err)
+	}
+	wantRollback := func(situation string, removed, left int) {
+		t.Helper()
+		result, err := Undo(t.Context(), c.Client, c.Work, func(int) {})
+		if _, exists := c.there(database()); err != nil || result.Removed != removed || len(result.Left) != left || exists != (left > 0) {
+			t.Fatalf("%s: got %+v and %v, want %d removed and %d left", situation, result, err, removed, left)
+		}
+	}
+	patch(claim, fields{"ownerReferences": []any{c.reference(database())}, "labels": fields{"keep": "yes"}})
+	wantRollback("a modified PVC", 0, 2)
+
+	patch(claim, fields{"labels": nil})
+	other := claimNamed("data-db-1")
+	uid, version := recreate.Identity(c.createOwned(other, `"spec": `+claimSpec))
+	wantRollback("another PVC that is about to be adopted", 0, 2)
+
+	c.must(c.Delete(t.Context(), other.Path(), uid, version))
+	wantRollback("only the restored PVC", 2, 0)
+	if v, _ := c.there(volume); edit.Text(v, "spec", "persistentVolumeReclaimPolicy") != "Retain" {
+		t.Errorf("got the volume %v, want it to be retained", v)
 	}
 }

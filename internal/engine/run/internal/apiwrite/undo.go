@@ -29,8 +29,8 @@ func (t *UndoResult) leave(why i18n.Text) {
 }
 
 // Undo deletes the objects that Create created and restores those that it replaced, in reverse
-// order. It leaves an object that another client has changed since, the owner of an object that it leaves, and a
-// namespace or CRD that contains other objects. It is idempotent.
+// order. It leaves an object that another client has changed since, the owner of an object that it leaves or of a
+// PVC that it would not remove, and a namespace or CRD that contains other objects. It is idempotent.
 func Undo(ctx context.Context, c *client.Client, w worklist.Work, count func(int)) (UndoResult, error) {
 	log, err := readWriteLog(w.Aside)
 	if err != nil {
@@ -45,7 +45,7 @@ func Undo(ctx context.Context, c *client.Client, w worklist.Work, count func(int
 		result.leave(i18n.Textf("all recreated objects: their previous state is unknown, because %s is missing", w.Aside))
 		return result, nil
 	}
-	b := undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: log}, keptUnder: map[string]worklist.Ref{}}
+	b := newUndoer(c, w, log)
 	for k, i := range slices.Backward(w.Objects) {
 		if err := b.undoOne(ctx, i); err != nil {
 			return b.result, errors.Join(i18n.Errorf("roll back %s: %w", i.Ref, err), log.close())
@@ -63,6 +63,12 @@ type undoer struct {
 	foundWork bool
 	// keptUnder has an object that stays by the UID of its owner, whose deletion would take it along.
 	keptUnder map[string]worklist.Ref
+	// kept is the set of objects that are listed as left.
+	kept map[worklist.Ref]bool
+}
+
+func newUndoer(c *client.Client, w worklist.Work, log *writeLog) *undoer {
+	return &undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: log}, keptUnder: map[string]worklist.Ref{}, kept: map[worklist.Ref]bool{}}
 }
 
 // NeedsUndo reports whether any object still exists as Create wrote it. If none does, the
@@ -72,7 +78,8 @@ func NeedsUndo(ctx context.Context, c *client.Client, w worklist.Work) (bool, Un
 	if err != nil {
 		return false, UndoResult{}, err
 	}
-	b := undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: log}, keptUnder: map[string]worklist.Ref{}, dryRun: true}
+	b := newUndoer(c, w, log)
+	b.dryRun = true
 	for _, i := range slices.Backward(w.Objects) {
 		if err := b.undoOne(ctx, i); err != nil || b.foundWork {
 			return b.foundWork, UndoResult{}, err
@@ -123,17 +130,32 @@ func (b *undoer) tryUndo(ctx context.Context, i worklist.Item) (hasChanged bool,
 	if restored, err := b.isRestored(record, live); err != nil || restored {
 		return false, err
 	}
+	err = b.undoUnlessKept(ctx, record, live)
+	return client.HasStatus(err, http.StatusConflict), err
+}
+
+// undoUnlessKept undoes a recorded write, or lists the object as left.
+func (b *undoer) undoUnlessKept(ctx context.Context, record Record, live map[string]any) error {
+	var claims []recreate.Object
 	why, err := b.reasonToKeep(ctx, record, live)
+	mayOwnClaims := record.Custom() || !record.HoldsData() // a namespace or a CRD is judged by its contents
+	if isToBeDeleted := err == nil && why.IsZero() && !record.Replaced; isToBeDeleted && mayOwnClaims {
+		claims, why, err = b.claimsUnder(ctx, recreate.Object{Ref: record.Ref, Body: live})
+	}
 	if err != nil || !why.IsZero() {
-		b.keep(i.Ref, live, why)
-		return false, err
+		b.keep(record.Ref, live, why)
+		return err
 	}
 	b.foundWork = true
 	if b.dryRun {
-		return false, nil
+		return nil
 	}
-	err = b.undo(ctx, record, live)
-	return client.HasStatus(err, http.StatusConflict), err
+	for _, claim := range claims { // first, so that their volumes are retained before the garbage collector acts
+		if err := b.undo(ctx, b.log.records[claim.Ref], claim.Body); err != nil {
+			return err
+		}
+	}
+	return b.undo(ctx, record, live)
 }
 
 // keep records why an object is left as it is. A pause is left too, because its dependents may be gone now.
@@ -141,6 +163,7 @@ func (b *undoer) keep(r worklist.Ref, live map[string]any, why i18n.Text) {
 	if why.IsZero() {
 		return
 	}
+	b.kept[r] = true
 	for _, owner := range edit.List(live, "metadata", "ownerReferences") {
 		b.keptUnder[edit.Text(owner, "uid")] = r
 	}
@@ -194,8 +217,6 @@ func (b *undoer) reasonToKeep(ctx context.Context, n Record, live map[string]any
 		return i18n.Textf("it has since been modified"), nil
 	case ownsKept && !n.Replaced:
 		return i18n.Textf("the rollback would delete %s", dependent.String()), nil
-	case !n.Replaced && !n.HoldsData() && !n.Custom():
-		return b.wouldDelete(ctx, recreate.Edit{From: live}.AsWrite(n.Ref, worklist.Removed))
 	case n.Replaced:
 		former, _, err := b.log.loadSaved(n.Item)
 		if former == nil {
@@ -210,13 +231,37 @@ func (b *undoer) reasonToKeep(ctx context.Context, n Record, live map[string]any
 	return i18n.Textf("it contains other objects: %s", strings.Join(held, ", ")), nil
 }
 
+// claimsUnder returns the restored PVCs that go with a created object. If any other would too, it returns that as the
+// reason to keep the object.
+func (b *undoer) claimsUnder(ctx context.Context, owner recreate.Object) (restored []recreate.Object, why i18n.Text, err error) {
+	lost, err := b.api.DestroysClaims(ctx, owner, func(claim worklist.Ref) (bool, error) {
+		record, recorded := b.log.records[claim]
+		if !recorded || record.Replaced || b.kept[claim] {
+			return false, nil
+		}
+		live, there, err := b.api.Live(ctx, claim)
+		if err != nil || !there {
+			return err == nil, err
+		}
+		restored = append(restored, recreate.Object{Ref: claim, Body: live})
+		uid, _ := recreate.Identity(live)
+		mark, err := recreate.Fingerprint(claim, recreate.AsNew(claim, live)) // its adoption by a StatefulSet is no modification
+		return uid == record.UID && mark == record.Fingerprint, err
+	})
+	return restored, lossAsReason(lost), err
+}
+
 // wouldDelete says which data a write would destroy, or returns the zero Text.
 func (b *undoer) wouldDelete(ctx context.Context, w recreate.Write) (i18n.Text, error) {
 	data, err := b.api.Destroys(ctx, w)
+	return lossAsReason(data), err
+}
+
+func lossAsReason(data i18n.Text) i18n.Text {
 	if data.IsZero() {
-		return data, err
+		return data
 	}
-	return i18n.Textf("the rollback would delete %s", data), nil
+	return i18n.Textf("the rollback would delete %s", data)
 }
 
 // undo restores the object that a write replaced, or deletes the one that it created.
@@ -240,7 +285,7 @@ func (b *undoer) undo(ctx context.Context, n Record, live map[string]any) error 
 	if err := b.api.Delete(ctx, n.Path(), uid, version); err != nil {
 		return err
 	}
-	if b.result.Removed++; n.HoldsData() {
+	if b.result.Removed++; n.IsClaim() {
 		b.api.ForgetClaims()
 	}
 	return b.unpause(ctx, n.Ref, live) // only now, so that its controller finalizes it instead of repairing it
