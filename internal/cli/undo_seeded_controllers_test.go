@@ -74,7 +74,7 @@ func (c *busyCluster) round(step func(team string)) int {
 		if code, out = c.attempt("case rollback --yes " + dir); code != exit.OK {
 			c.Errorf("got exit code %d:\n%s", code, out)
 		}
-		c.wantOnly(permission{rows: chosen}, after, out)
+		c.wantOnly(permission{rows: chosen, beforeUndo: before}, after, out)
 	}
 	return volumesGone(before, after)
 }

@@ -124,6 +124,16 @@ type permission struct {
 	rows []shownRow
 	// loss is the text of the loss that was accepted, if any.
 	loss string
+	// beforeUndo is set for a rollback. It is the cluster before the undo that is taken back.
+	beforeUndo seenCluster
+}
+
+// takesBack reports whether a rollback has removed a PVC that the undo recreated, and has retained its volume.
+func (p permission) takesBack(before, after seenCluster, name string) bool {
+	volume := seenName("PersistentVolume", "", before[name]["spec.volumeName"])
+	wasRecreated := p.beforeUndo != nil && p.beforeUndo[name] == nil && p.shows(name, "")
+	isRetained := after[volume]["spec.persistentVolumeReclaimPolicy"] == "Retain" && after[volume]["metadata.uid"] == before[volume]["metadata.uid"]
+	return wasRecreated && isRetained
 }
 
 // namesLoss reports whether the accepted loss names a PVC or a volume, or what it belongs to.
@@ -173,7 +183,7 @@ func (p permission) judge(before, after seenCluster) (faults []string) {
 		isGone := after[name]["metadata.uid"] != o["metadata.uid"]
 		switch holdsData := strings.HasPrefix(o["kind"], "PersistentVolume"); {
 		case o["kind"] == "Pod":
-		case isGone && holdsData && !p.namesLoss(before, name):
+		case isGone && holdsData && !p.namesLoss(before, name) && !p.takesBack(before, after, name):
 			faults = append(faults, name+" is gone, which is no accepted loss")
 		case isGone && !holdsData && !p.shows(name, ""):
 			faults = append(faults, name+" was deleted outside the shown rows")
