@@ -27,7 +27,15 @@ func TestIntegrationUndoConsequences(t *testing.T) {
 }
 
 func TestIntegrationUndoRecreatesAutoscaledClaims(t *testing.T) {
-	s := newAPIFixture(t)
+	newAPIFixture(t).undoRecreatesAutoscaledClaims(false)
+}
+
+// An autoscaler is written before its StatefulSet, unless that owns it.
+func TestIntegrationUndoRecreatesAnOwnedAutoscaler(t *testing.T) {
+	newAPIFixture(t).undoRecreatesAutoscaledClaims(true)
+}
+
+func (s apiFixture) undoRecreatesAutoscaledClaims(isOwned bool) {
 	s.kubectl("create namespace shop")
 	manifest := busyWorkload("StatefulSet", "db", "replicas: 2,") + strings.Replace(busyAutoscaler("StatefulSet", "db"), "maxReplicas: 1", "maxReplicas: 3", 1)
 	s.apply(manifest+`---
@@ -35,6 +43,10 @@ func TestIntegrationUndoRecreatesAutoscaledClaims(t *testing.T) {
   persistentVolumeReclaimPolicy: Retain, csi: {driver: example.com, volumeHandle: disk}}}
 ---
 {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-db-1}, spec: {accessModes: [ReadWriteOnce], volumeName: disk, resources: {requests: {storage: 1Gi}}}}`, "-n", "shop")
+	if isOwned {
+		uid := strings.TrimSpace(s.kubectl("get sts db -n shop -o jsonpath={.metadata.uid}"))
+		s.kubectl(`patch hpa db -n shop -p {"metadata":{"ownerReferences":[{"apiVersion":"apps/v1","kind":"StatefulSet","name":"db","uid":"` + uid + `"}]}}`)
+	}
 	s.kubectl(`patch hpa db -n shop -p {"spec":{"minReplicas":2}}`)
 	raise := s.newestChange("hpa/db")
 	s.kubectl(`patch pvc data-db-1 -n shop -p {"metadata":{"finalizers":null}}`)
@@ -43,7 +55,7 @@ func TestIntegrationUndoRecreatesAutoscaledClaims(t *testing.T) {
 	s.wantOutput(exit.Stopped, undo+" "+raise[:8], "DELETES the PVCs data-db-1 of", "--accept-loss unknown")
 
 	const lower = `[{target: {kind: HorizontalPodAutoscaler}, merge: {spec: {minReplicas: 1}}}]`
-	check(t, os.WriteFile(s.at("lower.yaml"), []byte(lower), 0o600))
+	check(s.t, os.WriteFile(s.at("lower.yaml"), []byte(lower), 0o600))
 	s.wantOutput(exit.Stopped, "undelete --all-in shop --yes --patch-file "+s.at("lower.yaml"), "deletes the PVCs data-db-1 of", "--accept-loss unknown")
 
 	s.wantOutput(exit.OK, undo, "recreate PersistentVolumeClaim shop/data-db-1", "!DELETES")

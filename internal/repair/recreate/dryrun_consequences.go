@@ -2,6 +2,7 @@ package recreate
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -22,6 +23,9 @@ func (t *dryRun) judge(ctx context.Context, one Tried) (i18n.Text, error) {
 	if !isWritten {
 		return i18n.Text{}, nil
 	}
+	if set, found := t.plannedTarget(w); found {
+		return t.Destroys(ctx, set, append(slices.Clip(t.Planned), w)...)
+	}
 	data, err := t.Destroys(ctx, w, t.Planned...)
 	if err != nil || !data.IsZero() || one.result == nil {
 		return data, err
@@ -30,12 +34,21 @@ func (t *dryRun) judge(ctx context.Context, one Tried) (i18n.Text, error) {
 	return t.Destroys(ctx, w, t.Planned...)
 }
 
-// recordPlanned remembers the write of an autoscaler or a PVC for its StatefulSet, which follows it.
+// plannedTarget returns the write of an autoscaler's StatefulSet if that comes first, as it does if it is the owner.
+func (t *dryRun) plannedTarget(w Write) (Write, bool) {
+	target, isAutoscaler := w.ScaledSet()
+	if i := slices.IndexFunc(t.Planned, func(p Write) bool { return p.ID() == target.ID() }); isAutoscaler && i >= 0 {
+		return t.Planned[i], true
+	}
+	return Write{}, false
+}
+
+// recordPlanned remembers the writes on which it depends whether a StatefulSet loses PVCs.
 func (t *dryRun) recordPlanned(one Tried) {
 	w, isWritten := one.write()
 	switch {
 	case !isWritten:
-	case w.IsAutoscaler() && (isSetScaler(w.From) || isSetScaler(w.To)):
+	case w.IsAutoscaler() && (isSetScaler(w.From) || isSetScaler(w.To)), w.From == nil && deletesClaims(w.To, "whenScaled"):
 		t.Planned = append(t.Planned, w)
 	case one.Data == DataKept && endsWithDigit(w.Name): // each batch repeats them, so only the names that can matter are sent
 		t.Planned = append(t.Planned, Write{Ref: w.Ref})
