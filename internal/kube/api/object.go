@@ -15,6 +15,7 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/jsontree"
 )
 
 // protobufMagic is the prefix of a value that is stored as protobuf
@@ -138,10 +139,7 @@ func Map(obj runtime.Object) (map[string]any, error) {
 	if u, ok := obj.(*unstructured.Unstructured); ok {
 		return u.Object, nil
 	}
-	b, err := json.Marshal(obj)
-	if err != nil {
-		return nil, err
-	}
-	var out map[string]any
-	return out, utiljson.Unmarshal(b, &out)
+	tree, err := jsontree.Of(obj)
+	object, _ := tree.(map[string]any)
+	return object, err
 }

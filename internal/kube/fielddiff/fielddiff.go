@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/jsontree"
 )
 
 // Step selects a member of an object by Name or, if Key is set, the item of a list whose Key is Name.
@@ -120,13 +122,13 @@ func Assignment(path Path, to any) Field {
 // Diff returns the fields in which two objects differ. The items of a list are compared one by one if
 // they have names and keep their order. Any other list is a single value.
 func Diff(from, to map[string]any) []Field {
-	return diff(nil, Field{From: from, To: to}, Field.parts)
+	return diffObjects(from, to, Field.parts)
 }
 
 // Compare is Diff for fields that are only shown. It ignores the order of items that have a name, and compares other
 // items by their position. What is added or removed is one field.
 func Compare(from, to map[string]any) []Field {
-	return slices.DeleteFunc(diff(nil, Field{From: from, To: to}, Field.shownParts), Field.staysEmpty)
+	return slices.DeleteFunc(diffObjects(from, to, Field.shownParts), Field.staysEmpty)
 }
 
 // staysEmpty reports whether both values are empty objects or empty lists, of which one is nil.
@@ -136,10 +138,15 @@ func (f Field) staysEmpty() bool {
 	return isCollection && from.Kind() == to.Kind() && from.Len()+to.Len() == 0
 }
 
-func diff(found []Field, f Field, parts func(Field) []Step) []Field {
-	if reflect.DeepEqual(f.From, f.To) {
-		return found
+func diffObjects(from, to map[string]any, parts func(Field) []Step) []Field {
+	if jsontree.Equal(from, to) {
+		return nil
 	}
+	return diff(nil, Field{From: from, To: to}, parts)
+}
+
+// diff adds the parts of a field that differs.
+func diff(found []Field, f Field, parts func(Field) []Step) []Field {
 	if f.To != nil {
 		f.kept = len(f.Path)
 	}
@@ -149,8 +156,11 @@ func diff(found []Field, f Field, parts func(Field) []Step) []Field {
 	}
 	var follows []string
 	for _, s := range steps {
-		part := Field{Path: append(slices.Clip(f.Path), s), From: s.Get(f.From), To: s.Get(f.To), kept: f.kept, follows: slices.Clip(follows)}
-		if found = diff(found, part, parts); s.Key != "" && part.To != nil {
+		from, to := s.Get(f.From), s.Get(f.To)
+		if !jsontree.Equal(from, to) {
+			found = diff(found, Field{Path: append(slices.Clip(f.Path), s), From: from, To: to, kept: f.kept, follows: slices.Clip(follows)}, parts)
+		}
+		if s.Key != "" && to != nil {
 			follows = append(follows, s.Name)
 		}
 	}
@@ -169,7 +179,8 @@ func (f Field) parts() (steps []Step) {
 		}
 		return nil
 	}
-	return sortedSteps("", slices.AppendSeq(slices.Collect(maps.Keys(from)), maps.Keys(to)))
+	names := make([]string, 0, len(from)+len(to))
+	return sortedSteps("", slices.AppendSeq(slices.AppendSeq(names, maps.Keys(from)), maps.Keys(to)))
 }
 
 // shownParts is parts for Compare.
@@ -192,10 +203,12 @@ func (f Field) shownParts() (steps []Step) {
 	return steps
 }
 
-func sortedSteps(key string, names []string) (steps []Step) {
+func sortedSteps(key string, names []string) []Step {
 	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
-		steps = append(steps, Step{key, name})
+	names = slices.Compact(names)
+	steps := make([]Step, len(names))
+	for i, name := range names {
+		steps[i] = Step{key, name}
 	}
 	return steps
 }
@@ -251,10 +264,10 @@ func shared(a, b []string) []string {
 }
 
 // IsDone reports whether the field has its second value in an object.
-func (f Field) IsDone(object map[string]any) bool { return reflect.DeepEqual(f.Path.Get(object), f.To) }
+func (f Field) IsDone(object map[string]any) bool { return jsontree.Equal(f.Path.Get(object), f.To) }
 
 // Fits reports whether the field still has its first value in an object.
-func (f Field) Fits(object map[string]any) bool { return reflect.DeepEqual(f.Path.Get(object), f.From) }
+func (f Field) Fits(object map[string]any) bool { return jsontree.Equal(f.Path.Get(object), f.From) }
 
 // Set returns an object in which the field has its second value. It modifies neither argument, and the
 // result shares values with both. It returns false if the field belongs to a list item that is gone, or

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/json"
 
+	"github.com/salvor-project/salvor/internal/base/jsontree"
 	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/fielddiff"
@@ -52,7 +53,7 @@ func withoutServerFields(object map[string]any) map[string]any {
 
 // withoutSecrets decodes JSON in a form that is safe to show.
 func withoutSecrets(text []byte) (shown any, err error) {
-	err = json.Unmarshal(redact.Secrets(text), &shown)
+	shown, err = jsontree.Parse(redact.Secrets(text))
 	hideValues(shown)
 	return shown, err
 }

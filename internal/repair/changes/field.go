@@ -2,11 +2,11 @@ package changes
 
 import (
 	"encoding/json"
-	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/jsontree"
 	"github.com/salvor-project/salvor/internal/kube/fielddiff"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
@@ -53,7 +53,7 @@ func describe(r worklist.Ref, before, after map[string]any, paths []fielddiff.Pa
 			f.Action = Deleted
 		}
 		from, to := p.Get(shownBefore), p.Get(shownAfter)
-		isConcealed := reflect.DeepEqual(from, to) && !reflect.DeepEqual(p.Get(before), p.Get(after))
+		isConcealed := jsontree.Equal(from, to) && !jsontree.Equal(p.Get(before), p.Get(after))
 		f.Secret = recreate.IsSecretField(r, p) || isConcealed
 		if !f.Secret {
 			f.show(from, to)

@@ -3,11 +3,11 @@ package changes
 import (
 	"cmp"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/jsontree"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/fielddiff"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
@@ -87,7 +87,7 @@ func writerOf(before, after map[string]any, fields []fielddiff.Field) (best writ
 		if !w.at.Equal(former.at) {
 			score += 2
 		}
-		if score > 0 && !reflect.DeepEqual(w.fields, former.fields) {
+		if score > 0 && !jsontree.Equal(w.fields, former.fields) {
 			score++
 		}
 		if cmp.Or(cmp.Compare(score, bestScore), w.at.Compare(best.at)) > 0 && score > 0 {
@@ -104,9 +104,10 @@ func owns(set map[string]any, path fielddiff.Path) bool {
 	}
 	step := path[0]
 	for name, part := range set {
+		field, isField := strings.CutPrefix(name, "f:")
 		keys, isItem := strings.CutPrefix(name, "k:")
 		isItem = isItem && slices.Contains(strings.Split(strings.Trim(strings.ReplaceAll(keys, `"`, ""), "{}"), ","), step.Key+":"+step.Name)
-		if matches := step.Key == "" && name == "f:"+step.Name || step.Key != "" && isItem; matches {
+		if matches := step.Key == "" && isField && field == step.Name || step.Key != "" && isItem; matches {
 			if below := edit.Map(part); len(below) == 0 || owns(below, path[1:]) {
 				return true
 			}

@@ -6,6 +6,7 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/jsontree"
 	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
@@ -13,8 +14,12 @@ import (
 // Decode parses a JSON object. Integers become int64: encoding/json would make them
 // float64, which changes values above 2^53.
 func Decode(b []byte) (map[string]any, error) {
-	var body map[string]any
-	if err := utiljson.Unmarshal(b, &body); err != nil {
+	tree, err := jsontree.Parse(b)
+	body, isObject := tree.(map[string]any)
+	if tree != nil && !isObject {
+		err = i18n.Errorf("not a JSON object")
+	}
+	if err != nil {
 		return nil, i18n.Errorf("decode object: %w", err)
 	}
 	return body, nil
