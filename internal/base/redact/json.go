@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // redactJSON is Secrets for a complete JSON document, where names and values can be told apart
@@ -13,8 +14,9 @@ func redactJSON(b []byte) ([]byte, bool) {
 	if start := bytes.TrimLeft(b, " \t\r\n"); len(start) == 0 || start[0] != '{' && start[0] != '[' || !json.Valid(b) {
 		return nil, false
 	}
-	r := jsonReader{text: b, in: json.NewDecoder(bytes.NewReader(b)),
-		classifier: &classifier{redactWord: memoize(redactWord), namesSecret: memoize(func(name string) bool { return namesSecret(name, false) }), namesUser: memoize(namesUser)}}
+	c := takeClassifier()
+	defer c.release(len(b))
+	r := jsonReader{text: b, in: json.NewDecoder(bytes.NewReader(b)), classifier: c}
 	r.in.UseNumber()
 	var out []byte
 	copied := 0
@@ -26,10 +28,29 @@ func redactJSON(b []byte) ([]byte, bool) {
 	return append(out, b[copied:]...), true
 }
 
-// classifier caches the results for the names and strings of one document, since most of them repeat.
+// classifier caches the results for names and strings, since most of them repeat within and between documents.
 type classifier struct {
 	redactWord             func(string) string
 	namesSecret, namesUser func(string) bool
+	// read is the size of the documents so far.
+	read int
+}
+
+var classifiers sync.Pool
+
+func takeClassifier() *classifier {
+	if c, isReused := classifiers.Get().(*classifier); isReused {
+		return c
+	}
+	return &classifier{redactWord: memoize(redactWord), namesSecret: memoize(func(name string) bool { return namesSecret(name, false) }), namesUser: memoize(namesUser)}
+}
+
+// release keeps the classifier for another document, unless it may have grown too large.
+func (c *classifier) release(documentSize int) {
+	const maxRead = 256 << 10
+	if c.read += documentSize; c.read < maxRead {
+		classifiers.Put(c)
+	}
 }
 
 func memoize[T any](f func(string) T) func(string) T {

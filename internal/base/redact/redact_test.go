@@ -193,3 +193,14 @@ func TestRedactArgs(t *testing.T) {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 }
+
+// The classifier of one document is used for the next.
+func TestJSONIsRedactedRegardlessOfEarlierDocuments(t *testing.T) {
+	for range 3 {
+		for doc, want := range map[string]string{`{"mode":"hunter2"}`: `{"mode":"hunter2"}`, `{"password":"hunter2"}`: `{"password":"` + redacted + `"}`} {
+			if got := string(Secrets([]byte(doc))); got != want {
+				t.Errorf("got %s, want %s", got, want)
+			}
+		}
+	}
+}
