@@ -41,18 +41,18 @@ func Split(key string) (ObjectKey, bool) {
 	if !ok {
 		return ObjectKey{}, false
 	}
-	parts := strings.Split(rest, "/")
-	resourceLen := 1 // segments in the resource: two for "services/specs" and for GROUP/PLURAL
-	if (parts[0] == "services" && len(parts) > 1) || strings.Contains(parts[0], ".") {
-		resourceLen = 2
+	resource, path, ok := strings.Cut(rest, "/")
+	if hasTwoSegments := resource == "services" || strings.Contains(resource, "."); ok && hasTwoSegments { // services/specs or GROUP/PLURAL
+		var second string
+		second, path, ok = strings.Cut(path, "/")
+		resource = rest[:len(resource)+len("/")+len(second)]
 	}
-	if len(parts) <= resourceLen {
+	if !ok {
 		return ObjectKey{}, false
 	}
-	p := ObjectKey{Resource: strings.Join(parts[:resourceLen], "/")}
-	p.Name = parts[resourceLen]
-	if len(parts) > resourceLen+1 {
-		p.Namespace, p.Name = parts[resourceLen], strings.Join(parts[resourceLen+1:], "/")
+	p := ObjectKey{Resource: resource, Name: path}
+	if namespace, name, isNamespaced := strings.Cut(path, "/"); isNamespaced {
+		p.Namespace, p.Name = namespace, name
 	}
 	return p, p.Name != ""
 }
