@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -203,9 +204,38 @@ func (c *Client) At(ctx context.Context, key string, rev int64) (Change, bool, e
 		return Change{}, false, i18n.Errorf("read %s at revision %d: %w", key, rev, ErrCompacted)
 	case err != nil:
 		return Change{}, false, wrapError(i18n.Textf("read %s at revision %d", key, rev), err)
-	case len(r.Kvs) == 0:
-		return Change{}, false, nil
 	}
-	kv := r.Kvs[0]
-	return Change{Key: key, Revision: kv.ModRevision, Value: kv.Value, Created: kv.CreateRevision, Modified: kv.ModRevision}, true, nil
+	return lastWrite(r.Kvs), len(r.Kvs) > 0, nil
+}
+
+// KeyAt is a key at a revision.
+type KeyAt struct {
+	Key      string
+	Revision int64
+}
+
+// AtEach is At for several keys in one request, which fails if one of them cannot be read. A key that did not exist has
+// the zero Change.
+func (c *Client) AtEach(ctx context.Context, keys []KeyAt) (map[KeyAt]Change, error) {
+	reads := make([]clientv3.Op, len(keys))
+	for i, k := range keys {
+		reads[i] = clientv3.OpGet(k.Key, clientv3.WithRev(k.Revision), clientv3.WithSerializable())
+	}
+	r, err := c.etcd.Txn(ctx).Then(reads...).Commit()
+	if err != nil {
+		return nil, wrapError(i18n.Textf("read earlier versions of keys"), err)
+	}
+	all := make(map[KeyAt]Change, len(keys))
+	for i, response := range r.Responses {
+		all[keys[i]] = lastWrite(response.GetResponseRange().GetKvs())
+	}
+	return all, nil
+}
+
+func lastWrite(found []*mvccpb.KeyValue) Change {
+	if len(found) == 0 {
+		return Change{}
+	}
+	kv := found[0]
+	return Change{Key: string(kv.Key), Revision: kv.ModRevision, Value: kv.Value, Created: kv.CreateRevision, Modified: kv.ModRevision}
 }

@@ -84,6 +84,12 @@ func TestHistory(t *testing.T) {
 	if _, _, err := c.At(ctx, "/r/a", 4); !errors.Is(err, etcd.ErrCompacted) {
 		t.Errorf("at a compacted revision: got %v, want ErrCompacted", err)
 	}
+	old, gone := etcd.KeyAt{Key: "/r/a", Revision: 7}, etcd.KeyAt{Key: "/r/a", Revision: 9}
+	each, err := c.AtEach(ctx, []etcd.KeyAt{old, gone})
+	want := map[etcd.KeyAt]etcd.Change{old: {Key: "/r/a", Revision: 5, Value: []byte("2"), Created: 4, Modified: 5}, gone: {}}
+	if diff := cmp.Diff(want, each); err != nil || diff != "" {
+		t.Errorf("at two revisions: %v (-want +got):\n%s", err, diff)
+	}
 	stop := errors.New("enough")
 	if _, err := c.History(ctx, 0, func(etcd.Change) error { return stop }); !errors.Is(err, stop) {
 		t.Errorf("got %v, want the callback's error", err)

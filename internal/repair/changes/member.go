@@ -47,6 +47,8 @@ type Shipped struct {
 	At  time.Time `json:"at"`
 }
 
+func (s Shipped) has(index uint64) bool { return s.First > 0 && s.First <= index && index <= s.Last }
+
 // isIn reports whether a WAL has the last entry, and so the same ones before it.
 func (s Shipped) isIn(dir string, applied walstream.Applied) bool {
 	if s.First == 0 {
@@ -56,6 +58,33 @@ func (s Shipped) isIn(dir string, applied walstream.Applied) bool {
 	defer log.Close()
 	entries, err := log.Read(applied, 1)
 	return err == nil && len(entries) > 0 && raftlog.Entry(entries[0]).Sum() == s.Sum
+}
+
+// tail is what follows the shipped entries in a WAL.
+type tail struct {
+	// keys are those that it writes, and last is the index of its last entry.
+	keys map[string]bool
+	last uint64
+}
+
+// tailIn returns nil if the tail cannot be read.
+func (s Shipped) tailIn(dir string, applied walstream.Applied) *tail {
+	log := walstream.Follow(0, s.Last+1, dir)
+	defer log.Close()
+	for t := (&tail{keys: map[string]bool{}, last: s.Last}); ; {
+		entries, err := log.Read(applied, 1<<20)
+		if err != nil {
+			return nil
+		} else if len(entries) == 0 {
+			return t
+		}
+		for _, e := range entries {
+			t.last = e.Index
+			for _, w := range e.Writes() {
+				t.keys[string(w.Key)] = true
+			}
+		}
+	}
 }
 
 // SendWrites encodes as JSON each requested Write that may be a user's change. They come from the WAL of a
@@ -71,7 +100,7 @@ func SendWrites(ctx context.Context, cfg cluster.Config, member string, q Reques
 		defer r.client.Close()
 	}
 	if q.Shipped.isIn(m.WAL(), applied) {
-		r.shipped, r.reach.LeftOutShipped = q.Shipped, true
+		r.shipped, r.tail, r.reach.LeftOutShipped = q.Shipped, q.Shipped.tailIn(m.WAL(), applied), true
 	}
 	err := r.readWAL(ctx, m.WAL(), applied)
 	if r.reach.WAL = err == nil; err == nil || r.sent {
@@ -91,14 +120,20 @@ type memberReader struct {
 	out   *json.Encoder
 	sent  bool
 	reach Reach
-	// index is that of the current entry of the WAL.
+	// index is that of the current entry of the WAL. entries has it, and those that were read with it and follow it.
 	index   uint64
+	entries []walstream.Entry
+	tracker *Tracker
 	shipped Shipped
+	tail    *tail
 	// unchecked has the keys whose last write is a creation that may have failed, with the revision at that time.
 	unchecked map[string]int64
 	// client is nil if the member does not respond. compacted is the oldest revision that it serves.
 	client    *etcd.Client
 	compacted int64
+	// asked are the versions that were last read ahead. answers has them, unless that has failed.
+	asked   []etcd.KeyAt
+	answers map[etcd.KeyAt]etcd.Change
 	// now is the newest time that was seen in a value, and revision the newest in a condition.
 	now      time.Time
 	revision int64
@@ -129,20 +164,22 @@ func (r *memberReader) connect(ctx context.Context, m cluster.Member, credential
 func (r *memberReader) readWAL(ctx context.Context, dir string, applied walstream.Applied) error {
 	log := walstream.Follow(0, 0, dir)
 	defer log.Close()
-	var tracker *Tracker
 	for next := uint64(0); ctx.Err() == nil; {
 		entries, err := log.Read(applied, 1<<20)
 		if err != nil || len(entries) == 0 {
 			return err
 		}
-		if entries[0].Index != next || tracker == nil { // the member has skipped entries, and received a snapshot
-			tracker, r.reach.From = NewTracker(r.scope, func(w walstream.Write) (Prior, error) { return r.prior(ctx, w) }), time.Time{}
+		if entries[0].Index != next || r.tracker == nil { // the member has skipped entries, and received a snapshot
+			r.tracker, r.reach.From = NewTracker(r.scope, func(w walstream.Write) (Prior, error) { return r.prior(ctx, w) }), time.Time{}
 			r.unchecked = map[string]int64{}
 		}
 		next = entries[len(entries)-1].Index + 1
-		for _, e := range entries {
-			r.index = e.Index
-			if err := r.addRequests(ctx, tracker, e.Writes()); err != nil {
+		for i, e := range entries {
+			if r.tail != nil && e.Index > r.tail.last { // it has arrived since, so the value that it replaced was not kept
+				return nil
+			}
+			r.index, r.entries = e.Index, entries[i:]
+			if err := r.addRequests(ctx, e.Writes()); err != nil {
 				return err
 			}
 			if e.Index == r.shipped.Last {
@@ -153,15 +190,18 @@ func (r *memberReader) readWAL(ctx context.Context, dir string, applied walstrea
 	return ctx.Err()
 }
 
-func (r *memberReader) addRequests(ctx context.Context, tracker *Tracker, requests []walstream.Write) error {
+func (r *memberReader) addRequests(ctx context.Context, requests []walstream.Write) error {
 	for _, request := range requests {
 		if !r.isShipped() || r.now.IsZero() {
 			r.advance(string(request.Key), request.Value, request.Guard == 0)
 		}
 		r.revision = max(r.revision, request.Guard)
-		ranges := tracker.Ranges
-		w, tookEffect, err := tracker.Add(request, r.now)
-		if tracker.Ranges > ranges && r.isRequested() {
+		if r.isIrrelevant(request) {
+			continue
+		}
+		ranges := r.tracker.Ranges
+		w, tookEffect, err := r.tracker.Add(request, r.now)
+		if r.tracker.Ranges > ranges && r.isRequested() {
 			r.reach.Ranges++
 		}
 		if tookEffect && request.Guard != 0 {
@@ -177,57 +217,15 @@ func (r *memberReader) addRequests(ctx context.Context, tracker *Tracker, reques
 	return nil
 }
 
-func (r *memberReader) isShipped() bool {
-	return r.shipped.First > 0 && r.shipped.First <= r.index && r.index <= r.shipped.Last
+func (r *memberReader) isShipped() bool { return r.shipped.has(r.index) }
+
+// isIrrelevant reports whether the current write is neither sent, nor replaced by one that is.
+func (r *memberReader) isIrrelevant(w walstream.Write) bool {
+	return r.isShipped() && r.tail != nil && len(w.End) == 0 && !r.tail.keys[string(w.Key)]
 }
 
 // isRequested reports whether the current write is one that the receiver wants.
 func (r *memberReader) isRequested() bool { return !r.isShipped() && !r.now.Before(r.since) }
-
-// prior asks etcd about a key only if its write is requested, because that takes a round trip.
-func (r *memberReader) prior(ctx context.Context, w walstream.Write) (Prior, error) {
-	if r.isRequested() {
-		return r.lookUp(ctx, w, r.revision)
-	}
-	if w.Guard == 0 {
-		r.unchecked[string(w.Key)] = r.revision
-	}
-	return Prior{}, nil
-}
-
-// checkCreation corrects the value that a write replaced, if it is from an earlier creation that had failed.
-func (r *memberReader) checkCreation(ctx context.Context, request walstream.Write, w *Write) error {
-	revision, isUnchecked := r.unchecked[w.Key]
-	if delete(r.unchecked, w.Key); !isUnchecked || !r.isRequested() {
-		return nil
-	}
-	p, err := r.lookUp(ctx, walstream.Write{Key: request.Key}, revision)
-	if p.Rejects {
-		p, err = r.lookUp(ctx, request, r.revision)
-		w.Before = p.Value
-	}
-	return err
-}
-
-// lookUp asks etcd for the oldest version of a key, which is of use if the write is the first one after it. The
-// write was made after a revision.
-func (r *memberReader) lookUp(ctx context.Context, w walstream.Write, revision int64) (Prior, error) {
-	if r.client == nil {
-		return Prior{}, nil
-	}
-	oldest, found, err := r.client.At(ctx, string(w.Key), max(r.compacted, w.Guard))
-	switch {
-	case errors.Is(err, etcd.ErrCompacted):
-		return Prior{}, nil
-	case err != nil || !found:
-		return Prior{}, err
-	case w.Guard == 0:
-		return Prior{Rejects: oldest.Created <= revision}, nil
-	case w.Guard == oldest.Modified:
-		return Prior{Value: oldest.Value}, nil
-	}
-	return Prior{}, nil
-}
 
 func (r *memberReader) readHistory(ctx context.Context) error {
 	_, err := r.client.History(ctx, 1, func(c etcd.Change) error {

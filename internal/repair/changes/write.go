@@ -101,6 +101,12 @@ func (t *Tracker) Add(w walstream.Write, at time.Time) (Write, bool, error) {
 	return Write{Key: key, Before: last.value, After: next.value, Replaces: w.Guard, At: at}, !next.derived, nil
 }
 
+// needsPrior reports whether Add would call prior for a request.
+func (t *Tracker) needsPrior(w walstream.Write) bool {
+	key := string(w.Key)
+	return len(w.End) == 0 && t.scope.Has(key) && !t.guards.Knows(key) && !isDerived(key, w.Value)
+}
+
 func (t *Tracker) deleteRange(w walstream.Write) {
 	if bytes.HasPrefix(w.Key, []byte(kube.Root)) || w.Covers(kube.Root) {
 		t.Ranges++

@@ -1,0 +1,129 @@
+package changes
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/embed"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3client"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+type testMember struct {
+	cluster.Member
+	t      *testing.T
+	client *clientv3.Client
+	// revisions has the mod revision of each key.
+	revisions map[string]int64
+}
+
+func startMember(t *testing.T, maxTxnOps uint) *testMember {
+	cfg, anyPort := embed.NewConfig(), []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
+	cfg.Dir, cfg.LogLevel, cfg.UnsafeNoFsync, cfg.MaxTxnOps = t.TempDir(), "fatal", true, maxTxnOps
+	cfg.ListenClientUrls, cfg.ListenPeerUrls = anyPort, anyPort
+	e, err := embed.StartEtcd(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(e.Close)
+	<-e.Server.ReadyNotify()
+	m := cluster.Member{Name: "m1", DataDir: cfg.Dir, ClientURLs: []string{"http://" + e.Clients[0].Addr().String()}}
+	return &testMember{m, t, v3client.New(e.Server), map[string]int64{}}
+}
+
+// write stores a version of some objects, as an API server does, and returns the new entries of the WAL.
+func (m *testMember) write(version string, objects int) []walstream.Entry {
+	for i := range objects {
+		key := fmt.Sprint("/registry/example.org/widgets/shop/", i)
+		r, err := m.client.Txn(m.t.Context()).If(clientv3.Compare(clientv3.ModRevision(key), "=", m.revisions[key])).
+			Then(clientv3.OpPut(key, fmt.Sprint(version, i))).Commit()
+		if err != nil {
+			m.t.Fatal(err)
+		}
+		m.revisions[key] = r.Header.Revision
+	}
+	var r memberReader
+	applied, err := r.connect(m.t.Context(), m.Member, cluster.TLS{})
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	defer r.client.Close()
+	log := walstream.Follow(0, applied.Index+1-uint64(objects), m.WAL())
+	defer log.Close()
+	entries, err := log.Read(applied, 1<<20)
+	if err != nil || len(entries) != objects {
+		m.t.Fatalf("got %d entries, %v; want %d", len(entries), err, objects)
+	}
+	return entries
+}
+
+// wantEdits checks that the output leads from one version of some objects to another.
+func wantEdits(t *testing.T, out *bytes.Buffer, from, to string, objects int) {
+	t.Helper()
+	var got, want []string
+	for in := json.NewDecoder(out); in.More(); {
+		var w Write
+		if err := in.Decode(&w); err != nil {
+			t.Fatal(err)
+		}
+		got = append(got, string(w.Before)+" "+string(w.After))
+	}
+	for i := range objects {
+		want = append(want, fmt.Sprint(from, i, " ", to, i))
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestEarlierVersionsAreReadAhead(t *testing.T) {
+	const objects = 2*maxReadAhead + 10
+	for maxTxnOps, wantLastAnswers := range map[uint]int{128: 10, 5: 0} {
+		m := startMember(t, maxTxnOps)
+		m.write("a", objects)
+		entries := m.write("b", objects)
+		var out bytes.Buffer
+		r := &memberReader{out: json.NewEncoder(&out)}
+		if _, err := r.connect(t.Context(), m.Member, cluster.TLS{}); err != nil {
+			t.Fatal(err)
+		}
+		defer r.client.Close()
+		r.tracker = NewTracker(Scope{}, func(w walstream.Write) (Prior, error) { return r.prior(t.Context(), w) })
+		for i, e := range entries { // as if the WAL began with them
+			r.entries = entries[i:]
+			if err := r.addRequests(t.Context(), e.Writes()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		wantEdits(t, &out, "a", "b", objects)
+		if len(r.answers) != wantLastAnswers {
+			t.Errorf("with --max-txn-ops %d, the last request read %d keys, want %d", maxTxnOps, len(r.answers), wantLastAnswers)
+		}
+	}
+}
+
+func TestUnshippedWritesReplaceShippedValues(t *testing.T) {
+	m := startMember(t, 128)
+	first := m.write("a", 5)[0]
+	last := m.write("b", 5)[4]
+	m.write("c", 2)
+	if _, err := m.client.Compact(t.Context(), m.revisions["/registry/example.org/widgets/shop/1"]); err != nil {
+		t.Fatal(err)
+	}
+	var out bytes.Buffer
+	shipped := Shipped{First: first.Index, Last: last.Index, Sum: raftlog.Entry(last).Sum(), At: time.Now()}
+	reach, err := SendWrites(t.Context(), cluster.Config{Members: []cluster.Member{m.Member}}, m.Name, Request{Shipped: shipped}, &out)
+	if err != nil || !reach.LeftOutShipped {
+		t.Fatalf("got %+v, %v", reach, err)
+	}
+	wantEdits(t, &out, "b", "c", 2)
+}
