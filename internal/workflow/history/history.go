@@ -192,7 +192,7 @@ func readLogs(ctx context.Context, fleet *rpc.Fleet, q *Query) reading {
 	if member.shipped.First > 0 {
 		overlap = overlap[:shipped.beforeShipped]
 	}
-	all := append(slices.Replace(shipped.changes, 0, len(overlap), changes.Merge(overlap, member.changes)...), member.unshipped...)
+	all := concat(changes.Merge(overlap, member.changes), shipped.changes[len(overlap):], member.unshipped)
 	changes.Distinguish(all)
 	return reading{sources: slices.Concat(shipped.sources, member.sources), changes: all, notes: slices.Concat(shipped.notes, member.notes)}
 }

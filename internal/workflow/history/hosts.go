@@ -60,7 +60,7 @@ func (r *reading) readWrites(ctx context.Context, fleet *rpc.Fleet, m cluster.Me
 		}
 		needsKeys = needsKeys || kube.IsEncrypted(w.Before) || kube.IsEncrypted(w.After)
 		if b.add(w) && !needsKeys {
-			b.flush()
+			b.start()
 		}
 	}
 	var reach changes.Reach

@@ -131,8 +131,11 @@ func (r *reading) readStretch(ctx context.Context, s pitr.Stretch, b *base, q Qu
 			pending.flush()
 			known, r.beforeShipped = c.Index, len(r.changes)
 		}
+		if kube.IsEncrypted(w.Before) || kube.IsEncrypted(w.After) {
+			backupKeys() // here, so that only this goroutine uses the vault
+		}
 		if tookEffect && !b.successor.lacks(ctx, w) && pending.add(w) {
-			pending.flush()
+			pending.start()
 		}
 		return nil
 	})
