@@ -52,9 +52,9 @@ func PrintableJSON(b []byte) []byte {
 }
 
 // PrintableLine is like Printable, but also escapes newlines and tabs.
-func PrintableLine(s string) string {
-	return strings.NewReplacer("\n", `\n`, "\t", `\t`).Replace(Printable(s))
-}
+func PrintableLine(s string) string { return lineEscapes.Replace(Printable(s)) }
+
+var lineEscapes = strings.NewReplacer("\n", `\n`, "\t", `\t`)
 
 // PrintableKey returns a key or name in a form that can be copied from a terminal: unchanged if it is
 // plain printable text, and otherwise as a quoted Go string.
