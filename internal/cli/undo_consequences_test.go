@@ -44,7 +44,7 @@ func (s apiFixture) undoRecreatesAutoscaledClaims(isOwned bool) {
 ---
 {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-db-1}, spec: {accessModes: [ReadWriteOnce], volumeName: disk, resources: {requests: {storage: 1Gi}}}}`, "-n", "shop")
 	if isOwned {
-		uid := strings.TrimSpace(s.kubectl("get sts db -n shop -o jsonpath={.metadata.uid}"))
+		uid := s.field("/apis/apps/v1/namespaces/shop/statefulsets/db", "metadata uid")
 		s.kubectl(`patch hpa db -n shop -p {"metadata":{"ownerReferences":[{"apiVersion":"apps/v1","kind":"StatefulSet","name":"db","uid":"` + uid + `"}]}}`)
 	}
 	s.kubectl(`patch hpa db -n shop -p {"spec":{"minReplicas":2}}`)
