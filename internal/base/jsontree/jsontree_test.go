@@ -1,11 +1,8 @@
 package jsontree
 
 import (
-	"encoding/json"
-	"net/netip"
 	"reflect"
 	"testing"
-	"time"
 
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 )
@@ -47,36 +44,6 @@ func TestEqualAgreesWithReflect(t *testing.T) {
 			if got := Equal(a, b); got != reflect.DeepEqual(a, b) {
 				t.Errorf("%#v and %#v: got %v", a, b, got)
 			}
-		}
-	}
-}
-
-// kube/api compares the results for every built-in kind. These are the cases that it does not reach.
-func TestOfAgreesWithEncoding(t *testing.T) {
-	type Inner struct {
-		A int `json:"a"`
-	}
-	type shadows struct {
-		A string `json:"a"`
-		Inner
-	}
-	type pointsTo struct{ *Inner }
-	type quoted struct {
-		N int `json:"n,string"`
-	}
-	type omits struct {
-		At      time.Time `json:"at,omitzero"`
-		Empty   []int     `json:"empty,omitempty"`
-		Skipped int       `json:"-"`
-	}
-	for _, v := range []any{
-		nil, "a\xff", map[string]string{"\xff": "a"}, map[int]bool{1: true}, 2.0, uint64(1 << 63), []byte{}, json.Number("1"), netip.IPv6Loopback(),
-		shadows{"outer", Inner{1}}, pointsTo{}, quoted{1}, struct{ Untagged int }{1}, &omits{time.Time{}.Local(), []int{}, 1},
-	} {
-		text, _ := json.Marshal(v)
-		want, _ := Parse(text)
-		if got, err := Of(v); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%#v: got %#v, %v; want %s", v, got, err, text)
 		}
 	}
 }

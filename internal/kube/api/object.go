@@ -15,7 +15,6 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/jsontree"
 )
 
 // protobufMagic is the prefix of a value that is stored as protobuf
@@ -139,7 +138,5 @@ func Map(obj runtime.Object) (map[string]any, error) {
 	if u, ok := obj.(*unstructured.Unstructured); ok {
 		return u.Object, nil
 	}
-	tree, err := jsontree.Of(obj)
-	object, _ := tree.(map[string]any)
-	return object, err
+	return runtime.DefaultUnstructuredConverter.ToUnstructured(obj)
 }
