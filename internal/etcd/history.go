@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
@@ -204,8 +204,11 @@ func (c *Client) At(ctx context.Context, key string, rev int64) (Change, bool, e
 		return Change{}, false, i18n.Errorf("read %s at revision %d: %w", key, rev, ErrCompacted)
 	case err != nil:
 		return Change{}, false, wrapError(i18n.Textf("read %s at revision %d", key, rev), err)
+	case len(r.Kvs) == 0:
+		return Change{}, false, nil
 	}
-	return lastWrite(r.Kvs), len(r.Kvs) > 0, nil
+	kv := r.Kvs[0]
+	return Change{Key: key, Revision: kv.ModRevision, Value: kv.Value, Created: kv.CreateRevision, Modified: kv.ModRevision}, true, nil
 }
 
 // KeyAt is a key at a revision.
@@ -214,28 +217,23 @@ type KeyAt struct {
 	Revision int64
 }
 
-// AtEach is At for several keys in one request, which fails if one of them cannot be read. A key that did not exist has
-// the zero Change.
+// AtEach is At for several keys at once, and fails if one of them cannot be read. A key that did not exist has the zero
+// Change. It sends no transaction, because etcd 3.5 before 3.5.7 can crash if a read-only one is canceled.
 func (c *Client) AtEach(ctx context.Context, keys []KeyAt) (map[KeyAt]Change, error) {
-	reads := make([]clientv3.Op, len(keys))
+	found := make([]Change, len(keys))
+	var reads errgroup.Group
 	for i, k := range keys {
-		reads[i] = clientv3.OpGet(k.Key, clientv3.WithRev(k.Revision), clientv3.WithSerializable())
+		reads.Go(func() (err error) {
+			found[i], _, err = c.At(ctx, k.Key, k.Revision)
+			return err
+		})
 	}
-	r, err := c.etcd.Txn(ctx).Then(reads...).Commit()
-	if err != nil {
-		return nil, wrapError(i18n.Textf("read earlier versions of keys"), err)
+	if err := reads.Wait(); err != nil {
+		return nil, err
 	}
 	all := make(map[KeyAt]Change, len(keys))
-	for i, response := range r.Responses {
-		all[keys[i]] = lastWrite(response.GetResponseRange().GetKvs())
+	for i, k := range keys {
+		all[k] = found[i]
 	}
 	return all, nil
-}
-
-func lastWrite(found []*mvccpb.KeyValue) Change {
-	if len(found) == 0 {
-		return Change{}
-	}
-	kv := found[0]
-	return Change{Key: string(kv.Key), Revision: kv.ModRevision, Value: kv.Value, Created: kv.CreateRevision, Modified: kv.ModRevision}
 }

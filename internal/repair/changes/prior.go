@@ -23,10 +23,10 @@ func (r *memberReader) prior(ctx context.Context, w walstream.Write) (Prior, err
 	return Prior{}, nil
 }
 
-// maxReadAhead is the number of keys in one request. By default, etcd accepts 128.
+// maxReadAhead is the number of keys that are requested at once.
 const maxReadAhead = 50
 
-// readAhead asks etcd in one request about the keys that the next entries are the first to write.
+// readAhead asks etcd at once about the keys that the next entries are the first to write.
 func (r *memberReader) readAhead(ctx context.Context) {
 	r.asked = nil
 	for _, e := range r.entries {
