@@ -181,9 +181,23 @@ func (all mirroredCases) builtRevision() (highest int64) {
 	return highest
 }
 
-// snapshots returns the files that the cases have saved, newest first.
+// hasGivenUpData reports whether a case has restored a backup in place of the members' data, and that still holds.
+func (all mirroredCases) hasGivenUpData(c mirroredCase) bool {
+	hasRollback := slices.ContainsFunc(all, func(o mirroredCase) bool { return cluster.IsRollbackOf(o.Name, c.Name) })
+	return c.BuiltRevision > 0 && c.Finished && !c.keptMembersData && !hasRollback
+}
+
+// sinceLastRestore returns the cases that came after the last one that has given up data.
+func (all mirroredCases) sinceLastRestore() mirroredCases {
+	if i := slices.IndexFunc(all, all.hasGivenUpData); i >= 0 {
+		return all[:i]
+	}
+	return all
+}
+
+// snapshots returns the files that the cases have saved and that no restore has given up, newest first.
 func (all mirroredCases) snapshots() (paths []string) {
-	for _, c := range all {
+	for _, c := range all.sinceLastRestore() {
 		if c.snapshot != "" {
 			paths = append(paths, c.snapshot)
 		}
@@ -199,17 +213,16 @@ func (all mirroredCases) leftoversOf(m cluster.Member) (out []snapshots.Leftover
 			out = append(out, l)
 		}
 	}
-	for _, c := range all {
+	recent := len(all.sinceLastRestore())
+	for i, c := range all {
 		tag := ".salvor-" + c.Name // see plan.dirSwaps
 		aside := []string{m.DataDir + tag, filepath.Join(m.DataDir, "member"+tag)}
-		if c.replacedMember && c.movedData && c.sourceRevision > 0 {
+		if c.replacedMember && c.movedData && c.sourceRevision > 0 && i < recent {
 			add(snapshots.Leftover{Successor: c.sourceRevision}, aside...)
 			continue
 		}
-		rollingBack := slices.ContainsFunc(all, func(o mirroredCase) bool { return !o.Finished && cluster.IsRollbackOf(o.Name, c.Name) })
 		rolledBack := slices.ContainsFunc(all, func(o mirroredCase) bool { return o.Finished && cluster.IsRollbackOf(o.Name, c.Name) })
-		givenUp := c.Finished && !c.keptMembersData && !rollingBack
-		if givenUp || rolledBack || c.BuiltRevision == 0 {
+		if all.hasGivenUpData(c) || rolledBack || c.BuiltRevision == 0 {
 			continue
 		}
 		add(snapshots.Leftover{Successor: c.BuiltRevision}, aside...)

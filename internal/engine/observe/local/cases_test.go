@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe/snapshots"
 )
 
 func TestMirroredCases(t *testing.T) {
@@ -72,5 +73,25 @@ func TestOtherHistoryOfASurvivorWasGivenUp(t *testing.T) {
 	}
 	if s.Loss.Revisions = cluster.Is[int64](0); !s.hasDataOf("b") {
 		t.Error("without a loss, want every member's old data to be offered")
+	}
+}
+
+func TestARestoreGivesUpWhatEarlierRepairsHaveLeft(t *testing.T) {
+	repair := mirroredCase{Name: "a", Finished: true, movedData: true, sourceRevision: 80, replacedMember: true, snapshot: "/a/before.db"}
+	restore := mirroredCase{Name: "b", Finished: true, BuiltRevision: 1e9}
+	for name, c := range map[string]struct {
+		later   mirroredCases
+		offered bool
+	}{
+		"no restore":            {nil, true},
+		"a restore":             {mirroredCases{restore}, false},
+		"one that is undone":    {mirroredCases{{Name: "b-rollback-1", Finished: true}, restore}, true},
+		"a rebuild with itself": {mirroredCases{{Name: "b", Finished: true, BuiltRevision: 1e9, keptMembersData: true}}, true},
+	} {
+		all := append(c.later, repair)
+		hasDir := slices.ContainsFunc(all.leftoversOf(cluster.Member{DataDir: "/d"}), func(l snapshots.Leftover) bool { return l.Path == "/d.salvor-a" })
+		if hasSnapshot := len(all.snapshots()) > 0; hasDir != c.offered || hasSnapshot != c.offered {
+			t.Errorf("%s: the data dir is offered: %v, and the snapshot: %v; want %v", name, hasDir, hasSnapshot, c.offered)
+		}
 	}
 }
