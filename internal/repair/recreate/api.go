@@ -189,7 +189,7 @@ func (a *API) Collections(ctx context.Context, namespace string, verbs ...string
 		r := worklist.Ref{Namespace: namespace}
 		r.Group, r.Version = kube.SplitAPIVersion(v)
 		resources, err := a.Served(ctx, r.Root())
-		if err != nil && !isUnavailableExtension(err) {
+		if err != nil && !isUnavailableExtension(r.Group, err) {
 			return nil, err
 		}
 		for _, s := range resources {
@@ -206,9 +206,9 @@ func (a *API) Collections(ctx context.Context, namespace string, verbs ...string
 
 // isUnavailableExtension reports whether the API server has answered a discovery request with an error. The garbage
 // collector leaves such a group out too, and it blocks the deletion of a namespace.
-func isUnavailableExtension(err error) bool {
+func isUnavailableExtension(group string, err error) bool {
 	_, isAnswer := errors.AsType[*client.StatusError](err)
-	return isAnswer
+	return isAnswer && strings.Contains(group, ".") // a group such as apps is always built in
 }
 
 // groupVersions returns the served versions of all groups. A kind may be missing from its group's preferred one.
@@ -218,7 +218,7 @@ func (a *API) groupVersions(ctx context.Context) (all []string, err error) {
 		preferred := strings.TrimPrefix(strings.TrimPrefix(root, "/apis/"), "/api/")
 		group, _ := kube.SplitAPIVersion(preferred)
 		versions, err := a.versions(ctx, group)
-		if err != nil && !isUnavailableExtension(err) {
+		if err != nil && !isUnavailableExtension(group, err) {
 			return nil, err
 		}
 		all = append(all, versions...)

@@ -1,6 +1,7 @@
 package apiwrite
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -38,15 +39,15 @@ func (m *creator) finishOrphaning(ctx context.Context, r worklist.Ref, set map[s
 	return err
 }
 
-// releaseDependents removes the references to a StatefulSet from all objects in its namespace.
+// releaseDependents removes the references to a StatefulSet from the objects in its namespace. Only the kinds that its
+// controller creates must be readable, so that an unrelated one cannot keep the StatefulSet from coming back.
 func (m *creator) releaseDependents(ctx context.Context, namespace, uid string) error {
-	collections, err := m.api.Collections(ctx, namespace, "list", "delete") // the garbage collector leaves any other alone
-	if err != nil {
-		return err
-	}
-	for _, r := range collections {
+	own := []worklist.Ref{{Resource: "persistentvolumeclaims"}, {Resource: "pods"}, {Group: "apps", Resource: "controllerrevisions"}}
+	others, _ := m.api.Collections(ctx, namespace, "list", "delete") // the garbage collector leaves any other alone
+	for i, r := range slices.Concat(own, others) {
+		r.Version, r.Namespace = cmp.Or(r.Version, "v1"), namespace
 		all, err := m.api.Metadata(ctx, r.Collection())
-		if err != nil && !client.HasStatus(err, http.StatusNotFound) { // its CRD was just deleted
+		if err != nil && i < len(own) {
 			return err
 		}
 		for _, o := range all {
@@ -56,7 +57,7 @@ func (m *creator) releaseDependents(ctx context.Context, namespace, uid string) 
 			}
 		}
 	}
-	return nil
+	return ctx.Err()
 }
 
 // removeFromMetadata removes the matching items of a list. It fails with a conflict if the object has changed since it was read.
