@@ -55,7 +55,7 @@ func (s apiFixture) undoRecreatesAutoscaledClaims(isOwned bool) {
 	s.wantOutput(exit.Stopped, undo+" "+raise[:8], "DELETES the PVCs data-db-1 of", "--accept-loss unknown")
 
 	const lower = `[{target: {kind: HorizontalPodAutoscaler}, merge: {spec: {minReplicas: 1}}}]`
-	check(s.t, os.WriteFile(s.at("lower.yaml"), []byte(lower), 0o600))
+	check(s.TB, os.WriteFile(s.at("lower.yaml"), []byte(lower), 0o600))
 	s.wantOutput(exit.Stopped, "undelete --all-in shop --yes --patch-file "+s.at("lower.yaml"), "deletes the PVCs data-db-1 of", "--accept-loss unknown")
 
 	s.wantOutput(exit.OK, undo, "recreate PersistentVolumeClaim shop/data-db-1", "!DELETES")
