@@ -19,3 +19,21 @@ func TestBorrowedDBIsComparedOnlyIfItsMemberIsNotAhead(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAStoppedSourceWithoutARevisionNeedsMeasuring(t *testing.T) {
+	setup := func(s *scene) { s.y.ownContents, s.y.DB, s.y.Revision.OK = "y", "m1", false }
+	checkVariants(t, setup, func(s *scene) bool { return s.needsMeasuring(s.y) }, map[bool]variants{
+		true: {
+			"an unknown revision":    unchanged,
+			"a db at the size limit": func(s *scene) { dirOf(s.y).DB.Value.Size = cluster.LargeDB },
+			"a WAL without a db":     func(s *scene) { s.y.DB, s.y.Revision.OK = "", true },
+		},
+		false: {
+			"a known revision":    func(s *scene) { s.y.Revision.OK = true },
+			"a large db":          func(s *scene) { dirOf(s.y).DB.Value.Size = cluster.LargeDB + 1 },
+			"a quorum":            func(s *scene) { s.y.Kind = FromQuorum },
+			"a running member":    func(s *scene) { s.y.wal.Facts.Process.Value.Running = true },
+			"no files of its own": func(s *scene) { s.y.ownContents = "" },
+		},
+	})
+}

@@ -2,6 +2,7 @@ package selection
 
 import (
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/choice"
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -61,4 +62,58 @@ func TestWALOfARestartedSurvivorIsNotIgnored(t *testing.T) {
 			t.Errorf("%s: got %+v, want it to be known: %v", state, got, want)
 		}
 	}
+}
+
+func TestZeroLossIsUnknownIfAForkMayBeHidden(t *testing.T) {
+	setup := func(s *scene) { s.highest, s.counted = cluster.Is[int64](10), 10 }
+	checkVariants(t, setup, func(s *scene) bool { return s.revisionsLost(s.x).OK }, map[bool]variants{
+		true: {
+			"no conflict":                   unchanged,
+			"a member in a conflict":        func(s *scene) { s.conflicting, s.x.Kind = true, FromSurvivor },
+			"a counted loss in a conflict":  func(s *scene) { s.conflicting, s.counted = true, 11 },
+			"a file beside forked members":  func(s *scene) { s.membersForked = true },
+			"an unusable but measured file": func(s *scene) { s.x.Integrity = Unusable },
+		},
+		false: {
+			"a file in a conflict":        func(s *scene) { s.conflicting = true },
+			"a rewound member":            func(s *scene) { s.conflicts.Rewound, s.x.Kind = true, FromSurvivor },
+			"a forked member":             func(s *scene) { s.membersForked, s.x.Kind = true, FromSurvivor },
+			"data that was left behind":   func(s *scene) { s.conflicts.LeftBehind = true },
+			"an unusable member":          func(s *scene) { s.x.Integrity, s.x.Kind = Unusable, FromSurvivor },
+			"a file ahead of the members": func(s *scene) { s.members, s.relations[[2]*source{s.x, s.y}] = []*source{s.y}, choice.Lacking },
+		},
+	})
+}
+
+func TestLossIsForkedOnlyIfAnotherHistoryMayHaveEarlierWrites(t *testing.T) {
+	setup := func(s *scene) { s.x.Loss.Since = noon }
+	checkVariants(t, setup, func(s *scene) bool { return s.count(s.x).Forked }, map[bool]variants{
+		true: {
+			"a conflict":              func(s *scene) { s.conflicting = true },
+			"a copy beside a restore": func(s *scene) { s.x.Kind = FromCopy; s.restoreByHand() },
+		},
+		false: {
+			"a copy":                      func(s *scene) { s.x.Kind = FromCopy },
+			"a snapshot beside a restore": func(s *scene) { s.restoreByHand() },
+			"a conflict without a time":   func(s *scene) { s.conflicting, s.x.Loss.Since = true, time.Time{} },
+			"a replacement cluster":       func(s *scene) { s.conflicting, s.replaced = true, []view.Member{{}} },
+		},
+	})
+}
+
+func TestDamagedWALShowsWritesThatNoReplayReaches(t *testing.T) {
+	setup := func(s *scene) {
+		walOf(s.y).Intact, walOf(s.y).RevisionsBeyondDB = false, 16 // 15 entries follow the db
+	}
+	checkVariants(t, setup, func(s *scene) bool { return hasWritesAfterDamage(s.y.wal) }, map[bool]variants{
+		true: {
+			"more writes than entries": unchanged,
+			"an entry without a write": func(s *scene) { walOf(s.y).RevisionsBeyondDB, walOf(s.y).EntriesWithoutWrites = 15, 1 },
+		},
+		false: {
+			"as many writes as entries": func(s *scene) { walOf(s.y).RevisionsBeyondDB = 15 },
+			"an intact WAL":             func(s *scene) { walOf(s.y).Intact = true },
+			"no db":                     func(s *scene) { dirOf(s.y).DB.OK = false },
+		},
+	})
 }

@@ -2,6 +2,7 @@ package selection
 
 import (
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
@@ -29,4 +30,25 @@ func TestRevisionOfACopiedDataDirIsExactOrUnknown(t *testing.T) {
 			t.Errorf("%s: got %+v and at least %d, want %d", name, got.Revision, got.MinRevision, c.want)
 		}
 	}
+}
+
+func TestUnreadSnapshotIsAwaitedOnlyIfItMayBeNewer(t *testing.T) {
+	setup := func(s *scene) {
+		s.y.At = noon
+		s.v.Facts.Hosts = []cluster.HostFacts{{Snapshots: []cluster.SnapshotFacts{{Modified: noon.Add(time.Second)}}}}
+	}
+	checkVariants(t, setup, func(s *scene) bool {
+		_, found := unreadNewerSnapshot(s.v, s.y)
+		return found
+	}, map[bool]variants{
+		true: {
+			"saved after the survivor": unchanged,
+		},
+		false: {
+			"saved at the same time": func(s *scene) { s.y.At = noon.Add(time.Second) },
+			"a dangling link":        func(s *scene) { s.v.Facts.Hosts[0].Snapshots[0].DB.Reason = cluster.ReasonDangling },
+			"read and found damaged": func(s *scene) { s.v.Facts.Hosts[0].Snapshots[0].Trailer = cluster.TrailerWrong },
+			"a serving quorum":       func(s *scene) { s.v.QuorumServing = true },
+		},
+	})
 }

@@ -23,3 +23,17 @@ func TestOnlyAnOrdinaryBackupIsDatedByItsCreation(t *testing.T) {
 		}
 	}
 }
+
+func TestFileStandsForTheLogEndOnlyIfItWasReplayedThatFar(t *testing.T) {
+	var v view.Cluster
+	v.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "newest@end", Revision: 10, LastIndex: 20}})
+	for _, c := range []struct {
+		revision       int64
+		replayed, want bool
+	}{{10, true, true}, {9, true, false}, {10, false, false}} {
+		v.SnapshotFiles = map[string]cluster.SnapshotFacts{"x": {DB: cluster.Is(cluster.DB{Revision: c.revision}), Origin: cluster.SnapshotOrigin{Replayed: c.replayed}}}
+		if got := backupsBySource(v)["x"]; (len(got) == 1) != c.want {
+			t.Errorf("%+v: got %d entries", c, len(got))
+		}
+	}
+}
