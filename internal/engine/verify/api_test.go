@@ -152,3 +152,21 @@ func TestSkippedChecksSayWhy(t *testing.T) {
 		}
 	}
 }
+
+func TestReadyNeedsAPositiveAnswerWithoutError(t *testing.T) {
+	for name, c := range map[string]struct {
+		ready cluster.Known[bool]
+		err   error
+		want  bool
+	}{
+		"ready":          {cluster.Is(true), nil, true},
+		"not ready":      {cluster.Is(false), nil, false},
+		"no answer":      {cluster.Unknown[bool]("timeout"), nil, false},
+		"a failed probe": {cluster.Is(true), errors.New("no route"), false},
+	} {
+		r := apiResult{Answer: apiprobe.Answer{Ready: c.ready}, err: c.err}
+		if got := r.isReady(); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -26,6 +26,12 @@ func (v verifier) contentAfterCompaction(ctx context.Context, built int64) casef
 	answers := wait.Parallel(v.live, func(m liveMember) cluster.Known[etcd.Comparison] {
 		return cluster.From(v.compareWithImage(ctx, m, built))
 	})
+	return v.comparisonCheck(answers, built)
+}
+
+// comparisonCheck turns each responding member's comparison with its image into the content check.
+// A pass reports the member with the fewest matching keys.
+func (v verifier) comparisonCheck(answers []cluster.Known[etcd.Comparison], built int64) casefile.Check {
 	var least etcd.Comparison
 	var evidence verdict.Evidence
 	for i, a := range answers {

@@ -36,6 +36,8 @@ func TestControllersMustLead(t *testing.T) {
 	noLease := func(o *cluster.APIObjects) { o.Leases.Value = o.Leases.Value[:1] }
 	unread := func(o *cluster.APIObjects) { o.Leases = cluster.Unknown[[]cluster.LeaseState]("timeout") }
 	unbound := func(o *cluster.APIObjects) { o.LostBindings = cluster.Is([]cluster.Binding{{Name: "system:coredns"}}) }
+	embedded := expired().EachObjects(noLease)
+	embedded.Facts.Config.Members[0].Run = cluster.Supervisor{Systemd: "k3s.service", Distribution: cluster.K3s}
 	elsewhere := expired()
 	for i := range elsewhere.Facts.Config.Kubernetes.Nodes {
 		elsewhere.Facts.Config.Kubernetes.Nodes[i].Scheduler = cluster.Component{}
@@ -58,6 +60,7 @@ func TestControllersMustLead(t *testing.T) {
 		"it runs elsewhere":       {elsewhere, casefile.NotApplicable, false},
 		"no election":             {expired("--leader-elect=false"), casefile.NotApplicable, false},
 		"perhaps another lease":   {expired("--config=/s.yaml").EachObjects(noLease), casefile.NotApplicable, false},
+		"k3s without a lease":     {embedded, casefile.NotApplicable, false},
 		"a file and an old lease": {expired("--config=/s.yaml"), casefile.Failed, false},
 	} {
 		got := verifier{Subject: Subject{Facts: c.world.Facts, Plan: plan.Plan{Config: c.world.Facts.Config}}}.controllers()

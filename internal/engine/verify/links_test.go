@@ -3,9 +3,12 @@ package verify
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
@@ -60,5 +63,65 @@ func TestUntriedNetworkIsAWarning(t *testing.T) {
 	afterRecovery := verifier{Subject: Subject{Facts: w.Facts}}.podChecks()
 	if len(afterRecovery) != 2 || afterRecovery[1].Name != casefile.UntestedNetwork {
 		t.Errorf("after a recovery: got %+v, want the warning too", afterRecovery)
+	}
+}
+
+func TestBrokenLinkOutranksAnUnknownOne(t *testing.T) {
+	unseen := chain.Node{Host: "a", Links: []chain.Link{{Name: cluster.LinkEtcd}}}
+	broken := chain.Node{Host: "b", Links: []chain.Link{{Name: cluster.LinkEtcd, State: chain.Broken}}}
+	got, _ := verifier{}.firstFailure("links", []chain.Node{unseen})
+	wantCheck(t, got, casefile.NotKnown, "a: etcd was not seen to work")
+	got, _ = verifier{}.firstFailure("links", []chain.Node{unseen, broken})
+	wantCheck(t, got, casefile.Failed, "b: ")
+}
+
+func TestLinkIsFinalIfTheHostKnowsWhatToChange(t *testing.T) {
+	edit := func(link cluster.LinkName) cluster.Known[cluster.SetupFacts] {
+		return cluster.Is(cluster.SetupFacts{Remedy: cluster.Remedy{Trouble: cluster.Trouble{Link: link}, Edits: []cluster.FileEdit{{}}}})
+	}
+	restart, unread := edit(cluster.LinkEtcd), edit(cluster.LinkEtcd)
+	restart.Value.Remedy.Edits, unread.OK = nil, false
+	for name, c := range map[string]struct {
+		setup     cluster.Known[cluster.SetupFacts]
+		linkError string
+		want      bool
+	}{
+		"a file must change":       {edit(cluster.LinkEtcd), "unknown flag", true},
+		"an unread setup":          {unread, "unknown flag", false},
+		"an edit for another link": {edit(cluster.LinkDNS), "unknown flag", false},
+		"a restart is enough":      {restart, "unknown flag", false},
+		"no error from the link":   {edit(cluster.LinkEtcd), "", false},
+	} {
+		v := verifierAfterRun(action.Wake{}, "{}") // the plan has touched host a, so an exit alone is not final
+		v.Facts.Hosts = []cluster.HostFacts{{Name: "a"}}
+		v.Facts.Hosts[0].Node.Setup = c.setup
+		if got := v.isFinal("a", chain.Link{Name: cluster.LinkEtcd, Error: c.linkError}); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestLeaseThatIsNeitherRenewedNorAbandoned(t *testing.T) {
+	const extra = time.Minute // the takeover of a 45-second lease lasts 90 seconds instead of 30
+	now := time.Now()
+	for _, c := range []struct {
+		age     time.Duration
+		seconds int32
+		want    string
+	}{
+		{renewDeadline, 15, ""},
+		{renewDeadline + 1, 15, "kube-scheduler"},
+		{chain.AbandonedLeaseAge, 15, "kube-scheduler"},
+		{chain.AbandonedLeaseAge + 1, 15, ""},
+		{chain.AbandonedLeaseAge + extra, 45, "kube-scheduler"},
+		{chain.AbandonedLeaseAge + extra + 1, 45, ""},
+	} {
+		lease := cluster.LeaseState{Name: "kube-scheduler", Holder: "x", Renewed: now.Add(-c.age), Seconds: c.seconds}
+		var v verifier
+		v.Facts.Hosts = make([]cluster.HostFacts, 2) // the first has not read the leases
+		v.Facts.Hosts[1].Node.Objects = cluster.Is(cluster.APIObjects{Leases: cluster.Is([]cluster.LeaseState{lease}), LeasesAt: now})
+		if got := v.leaseFromBefore(); got != c.want {
+			t.Errorf("a %d-second lease renewed %v ago: got %q, want %q", c.seconds, c.age, got, c.want)
+		}
 	}
 }

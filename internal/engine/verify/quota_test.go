@@ -38,3 +38,22 @@ func TestQuotaMustBeKnownOfEveryMember(t *testing.T) {
 		t.Errorf("got %+v, want an unknown result that does not block", got)
 	}
 }
+
+func TestQuotaFromMetrics(t *testing.T) {
+	for _, c := range []struct {
+		quota int64
+		want  casefile.CheckResult
+		says  string
+	}{
+		{1000, hasPassed, "more than 50%"},
+		{1, casefile.Failed, "of the quota"},
+		{0, casefile.NotApplicable, "no member reports"},
+		{-1, casefile.NotApplicable, "no member reports"},
+	} {
+		v := verifierAfterRun(action.DisarmAlarm{}, "{}")
+		v.live = []liveMember{{LiveMember: cluster.LiveMember{DBSize: 500}}}
+		m := cluster.MemberFacts{Live: cluster.Is(v.live[0].LiveMember), Metrics: cluster.Is(cluster.EtcdMetrics{Quota: c.quota})}
+		v.Facts.Hosts = []cluster.HostFacts{{Members: []cluster.MemberFacts{m}}}
+		wantCheck(t, v.quota()[0], c.want, c.says)
+	}
+}

@@ -91,3 +91,10 @@ func TestServiceChecks(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedCheckDoesNotCoverAWait(t *testing.T) {
+	checks := []casefile.Check{{Name: "load-balancer", Result: casefile.Failed}}
+	if (verifier{}).coveredByChecks(plan.Step{Action: action.AwaitBalancer{}}, nil, checks) {
+		t.Error("a failed check covers the wait for the load balancer")
+	}
+}

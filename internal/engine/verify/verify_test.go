@@ -43,3 +43,12 @@ func TestHashWithoutMembers(t *testing.T) {
 		t.Errorf("got %+v, want one check with an unknown result", v)
 	}
 }
+
+func TestOnlyAPassOfTheSameCheckIsReused(t *testing.T) {
+	last := casefile.Verdict{Checks: []casefile.Check{{Name: "members", Result: hasPassed}, {Name: "content", Result: casefile.Failed}}}
+	for name, want := range map[string]bool{"members": true, "content": false, "hash-equal": false} {
+		if _, got := passedIn(last, name); got != want {
+			t.Errorf("%s: got %v, want %v", name, got, want)
+		}
+	}
+}

@@ -48,3 +48,13 @@ func TestVersionsAfterADowngrade(t *testing.T) {
 		})
 	}
 }
+
+func TestDowngradeOmitsGoneAndResetHosts(t *testing.T) {
+	w := stories.HealthyControlPlane().WithVersions()
+	w.Unreached("m2").GivenUp("m2")
+	*w.Member("m3") = cluster.MemberFacts{Name: "m3", Start: cluster.Is(cluster.NextStart{Reset: true, MissingFiles: []string{"etcd.yaml"}})}
+	v := verifier{Subject: Subject{Plan: plan.Plan{Config: w.Facts.Config}, Facts: w.Facts}}
+	if got := v.downgradedHosts(); len(got) != 1 || got[0].Name != "hm1" {
+		t.Errorf("got %d hosts, want only hm1", len(got))
+	}
+}
