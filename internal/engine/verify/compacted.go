@@ -43,7 +43,7 @@ func (v verifier) comparisonCheck(answers []cluster.Known[etcd.Comparison], buil
 		case compared.Different > 0:
 			return failed("content", "verify.content-altered",
 				"The content of %s differs from the source in %d {key|keys}.", name, compared.Different)
-		case compared.Equal == 0 && compared.Absent > 0:
+		case compared.Equal == 0 && max(compared.Absent, compared.Rewritten) > 0:
 			return unknown("content", i18n.Textf("revision %d was compacted, and %s has no key left to compare", built, name))
 		case i == 0, compared.Equal < least.Equal:
 			least = compared

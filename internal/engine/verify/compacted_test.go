@@ -72,6 +72,7 @@ func TestComparisonWithTheImage(t *testing.T) {
 		"the first has fewer":  {is(etcd.Comparison{Equal: 4, Rewritten: 1}), five, hasPassed, "source: 4 keys"},
 		"the second has fewer": {five, is(etcd.Comparison{Equal: 4, Rewritten: 1}), hasPassed, "source: 4 keys"},
 		"an empty source":      {is(etcd.Comparison{}), is(etcd.Comparison{}), hasPassed, "source: 0 keys"},
+		"every key rewritten":  {five, cluster.Is(etcd.Comparison{Rewritten: 1}), casefile.NotKnown, "no key left"},
 		"an unreadable image":  {five, cluster.Unknown[etcd.Comparison]("no such file"), casefile.NotKnown, "no such file"},
 	} {
 		t.Run(name, func(t *testing.T) {
