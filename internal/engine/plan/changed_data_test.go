@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -214,5 +215,40 @@ func TestBetterSourceForUnfinishedCase(t *testing.T) {
 	}
 	if p.HasBetterSource(after, after, progressOf()) || p.HasBetterSource(before, after, progressOf("start-member@m1")) {
 		t.Error("a snapshot counts that the operator has passed over, or although the new cluster has started")
+	}
+}
+
+func TestRollbackInterruptsOnlyWhatItMust(t *testing.T) {
+	stoppedOne := map[plan.StepID]plan.Effect{"stop-member@m1": plan.EffectApplied}
+	movedOne := map[plan.StepID]plan.Effect{"set-aside@m1": plan.EffectApplied}
+	movedAll := map[plan.StepID]plan.Effect{"set-aside@m1": plan.EffectApplied, "set-aside@m2": plan.EffectApplied, "set-aside@m3": plan.EffectApplied}
+	for name, c := range map[string]struct {
+		now      *stories.World
+		effects  map[plan.StepID]plan.Effect
+		disables bool
+	}{
+		"all keep running":      {stories.Serving(), stoppedOne, false},
+		"none runs":             {stopped(), stoppedOne, true},
+		"one moves, two run on": {stories.Serving(), movedOne, true},
+		"all move and restart":  {stories.Serving(), movedAll, true},
+	} {
+		seen := rewound()
+		seen.Facts.Config.Kubernetes.Nodes = []cluster.Node{{Host: "hm1", APIServer: cluster.Component{StaticPod: "/manifests/kube-apiserver.yaml"}}}
+		back, err := plan.Rollback(planFor(t, seen), seen.Facts, c.effects, plan.Choices{Case: "case-2", Current: plan.Current{Facts: c.now.Facts, Progress: progressOf()}})
+		if got := back.HasStep(action.KindDisableComponent); err != nil || got != c.disables {
+			t.Errorf("%s: disables the control plane: %t, %v; want %t", name, got, err, c.disables)
+		}
+		if strings.Contains(fmt.Sprint(back.Warnings), "will be DOWN") {
+			t.Errorf("%s: warns of an outage, although a quorum runs afterwards", name)
+		}
+	}
+}
+
+func TestCleanupOfAnOvertakenCaseMayLoseWrites(t *testing.T) {
+	for _, overtaken := range []bool{false, true} {
+		p, err := plan.Cleanup(planFor(t, damaged()), plan.Choices{Case: "case-2", Overtaken: overtaken})
+		if err != nil || strings.Contains(p.Loss.Revisions.Why, "no longer runs on this case's data") != overtaken {
+			t.Errorf("overtaken = %t: got %+v, %v", overtaken, p.Loss.Revisions, err)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/action"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
@@ -42,6 +43,14 @@ func TestCleanupWithoutOldDataLosesNothing(t *testing.T) {
 		p := Plan{Loss: selection.Loss{SeparateSQLite: c.sqlite}}
 		if got := cleanupLoss(withoutAbsentData(p, c.choices)); got.None() != c.want {
 			t.Errorf("%+v: got %+v, want lossless = %t", c, got, c.want)
+		}
+	}
+}
+
+func TestCleanupOfSavedDataKeepsTheLoss(t *testing.T) {
+	for _, saved := range []action.Action{action.SaveOpenFiles{}, action.SaveSnapshot{}} {
+		if withoutAbsentData(Plan{Steps: []Step{{Action: saved}}}, Choices{FoundNoData: true}).Loss.None() {
+			t.Errorf("%s: nothing is lost, although the saved data may have the lost writes", saved.Kind())
 		}
 	}
 }
