@@ -26,9 +26,9 @@ type testMember struct {
 	revisions map[string]int64
 }
 
-func startMember(t *testing.T, maxTxnOps uint) *testMember {
+func startMember(t *testing.T) *testMember {
 	cfg, anyPort := embed.NewConfig(), []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
-	cfg.Dir, cfg.LogLevel, cfg.UnsafeNoFsync, cfg.MaxTxnOps = t.TempDir(), "fatal", true, maxTxnOps
+	cfg.Dir, cfg.LogLevel, cfg.UnsafeNoFsync = t.TempDir(), "fatal", true
 	cfg.ListenClientUrls, cfg.ListenPeerUrls = anyPort, anyPort
 	e, err := embed.StartEtcd(cfg)
 	if err != nil {
@@ -87,32 +87,30 @@ func wantEdits(t *testing.T, out *bytes.Buffer, from, to string, objects int) {
 
 func TestEarlierVersionsAreReadAhead(t *testing.T) {
 	const objects = 2*maxReadAhead + 10
-	for maxTxnOps, wantLastAnswers := range map[uint]int{128: 10, 5: 0} {
-		m := startMember(t, maxTxnOps)
-		m.write("a", objects)
-		entries := m.write("b", objects)
-		var out bytes.Buffer
-		r := &memberReader{out: json.NewEncoder(&out)}
-		if _, err := r.connect(t.Context(), m.Member, cluster.TLS{}); err != nil {
+	m := startMember(t)
+	m.write("a", objects)
+	entries := m.write("b", objects)
+	var out bytes.Buffer
+	r := &memberReader{out: json.NewEncoder(&out)}
+	if _, err := r.connect(t.Context(), m.Member, cluster.TLS{}); err != nil {
+		t.Fatal(err)
+	}
+	defer r.client.Close()
+	r.tracker = NewTracker(Scope{}, func(w walstream.Write) (Prior, error) { return r.prior(t.Context(), w) })
+	for i, e := range entries { // as if the WAL began with them
+		r.entries = entries[i:]
+		if err := r.addRequests(t.Context(), e.Writes()); err != nil {
 			t.Fatal(err)
 		}
-		defer r.client.Close()
-		r.tracker = NewTracker(Scope{}, func(w walstream.Write) (Prior, error) { return r.prior(t.Context(), w) })
-		for i, e := range entries { // as if the WAL began with them
-			r.entries = entries[i:]
-			if err := r.addRequests(t.Context(), e.Writes()); err != nil {
-				t.Fatal(err)
-			}
-		}
-		wantEdits(t, &out, "a", "b", objects)
-		if len(r.answers) != wantLastAnswers {
-			t.Errorf("with --max-txn-ops %d, the last request read %d keys, want %d", maxTxnOps, len(r.answers), wantLastAnswers)
-		}
+	}
+	wantEdits(t, &out, "a", "b", objects)
+	if len(r.answers) != 10 {
+		t.Errorf("the last batch read %d keys, want 10", len(r.answers))
 	}
 }
 
 func TestUnshippedWritesReplaceShippedValues(t *testing.T) {
-	m := startMember(t, 128)
+	m := startMember(t)
 	first := m.write("a", 5)[0]
 	last := m.write("b", 5)[4]
 	m.write("c", 2)
