@@ -51,7 +51,7 @@ func (h localHost) mirroredCases() (all mirroredCases) {
 			continue
 		}
 		c := mirroredCase{Name: filepath.Base(dir), Undoes: head.undoes, Repair: head.task != "", keptMembersData: head.source.hasDataOf(h.host)}
-		c.replacedMember = head.scenario == "member-lost" && head.source.Kind == "quorum"
+		c.replacedMember = head.source.Kind == "quorum" && hadLostData(filepath.Join(dir, "diagnosis.json"), h.host)
 		if _, err := os.Stat(filepath.Join(dir, savedSnapshot)); err == nil {
 			c.snapshot = filepath.Join(dir, savedSnapshot)
 		}
@@ -72,8 +72,8 @@ func (h localHost) mirroredCases() (all mirroredCases) {
 
 // planHead has the first fields of a plan.
 type planHead struct {
-	scenario, task, undoes string
-	source                 planSource
+	task, undoes string
+	source       planSource
 }
 
 type planSource struct {
@@ -90,8 +90,22 @@ func (s planSource) hasDataOf(host string) bool {
 }
 
 func readPlanHead(path string) (head planHead) {
-	readFirstFields(path, "source", map[json.Token]any{"scenario": &head.scenario, "task": &head.task, "undoes": &head.undoes, "source": &head.source})
+	readFirstFields(path, "source", map[json.Token]any{"task": &head.task, "undoes": &head.undoes, "source": &head.source})
 	return head
+}
+
+// hadLostData reports whether a diagnosis found that a host's members only lacked data of the quorum. A member that is
+// replaced for any other reason may hold wrong data.
+func hadLostData(path, host string) bool {
+	type member struct {
+		Host  string
+		State cluster.State
+	}
+	var members []member
+	readFirstFields(path, "members", map[json.Token]any{"members": &members})
+	lacking := []cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted}
+	members = slices.DeleteFunc(members, func(m member) bool { return m.Host != host })
+	return len(members) > 0 && !slices.ContainsFunc(members, func(m member) bool { return !slices.Contains(lacking, m.State) })
 }
 
 // readFirstFields decodes the fields of a JSON document up to the one named last. What follows can take megabytes.
@@ -205,8 +219,8 @@ func (all mirroredCases) snapshots() (paths []string) {
 	return paths
 }
 
-// leftoversOf returns where the cases may have left data of a member that nobody has given up: the old and the new
-// data dir of an unfinished rebuild, and the old one of a rebuild from the members' own data or of its replacement.
+// leftoversOf returns where the cases may have left data of a member that the operator has not given up: the old and
+// the new data dir of an unfinished rebuild, and the old one of a rebuild from the members' own data or of its replacement.
 func (all mirroredCases) leftoversOf(m cluster.Member) (out []snapshots.Leftover) {
 	add := func(l snapshots.Leftover, paths ...string) {
 		for _, l.Path = range paths {

@@ -1,6 +1,8 @@
 package local
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -92,6 +94,20 @@ func TestARestoreGivesUpWhatEarlierRepairsHaveLeft(t *testing.T) {
 		hasDir := slices.ContainsFunc(all.leftoversOf(cluster.Member{DataDir: "/d"}), func(l snapshots.Leftover) bool { return l.Path == "/d.salvor-a" })
 		if hasSnapshot := len(all.snapshots()) > 0; hasDir != c.offered || hasSnapshot != c.offered {
 			t.Errorf("%s: the data dir is offered: %v, and the snapshot: %v; want %v", name, hasDir, hasSnapshot, c.offered)
+		}
+	}
+}
+
+// One case can replace both a lost member and one that has failed etcd's corruption check.
+func TestOnlyAMemberThatLackedDataLeavesASource(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "diagnosis.json")
+	text := `{"scenario": "member-lost", "members": [{"host": "a", "state": "reverted"}, {"host": "b", "state": "stopped"}]}`
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for host, want := range map[string]bool{"a": true, "b": false, "c": false} {
+		if got := hadLostData(path, host); got != want {
+			t.Errorf("%s: got %v, want %v", host, got, want)
 		}
 	}
 }
