@@ -71,7 +71,10 @@ func (p Plan) CurrentLoss(d diagnose.Diagnosis) selection.Loss {
 	}
 	loss := now.Loss.WhileServing()
 	loss.Since, loss.UnknownPods = p.Loss.Since, p.Loss.UnknownPods
-	if len(now.Loss.UnknownPods) > len(loss.UnknownPods) {
+	isNew := func(pod selection.UnknownPod) bool {
+		return !slices.ContainsFunc(p.Loss.UnknownPods, func(shown selection.UnknownPod) bool { return shown.UID == pod.UID })
+	}
+	if len(now.Loss.UnknownPods) > len(loss.UnknownPods) || slices.ContainsFunc(now.Loss.UnknownPods, isNew) {
 		loss.UnknownPods = now.Loss.UnknownPods
 	}
 	return loss

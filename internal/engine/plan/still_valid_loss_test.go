@@ -83,3 +83,13 @@ func TestCurrentLossChangesOnlyForARewindThatKeptServing(t *testing.T) {
 		}
 	}
 }
+
+func TestCurrentLossNamesAPodThatWasNotShown(t *testing.T) {
+	p := rebuildOfOne()
+	p.Loss.UnknownPods = []selection.UnknownPod{{UID: "ended"}}
+	d := diagnose.Diagnosis{Candidates: []selection.Candidate{{Kind: selection.FromQuorum}, p.Source}}
+	d.Candidates[1].Loss.UnknownPods = []selection.UnknownPod{{UID: "started"}}
+	if got := p.CurrentLoss(d).UnknownPods; len(got) != 1 || got[0].UID != "started" {
+		t.Errorf("got %+v, want the pod that runs now", got)
+	}
+}

@@ -86,7 +86,7 @@ func incidents(t *testing.T) map[string]cluster.Facts {
 	return all
 }
 
-// addNextStarts gives a sound next start to the members whose story tells none. No verification could pass without it.
+// addNextStarts sets a sound next start for the members whose story has none. No verification could pass without it.
 func addNextStarts(f cluster.Facts) {
 	for _, h := range f.Hosts {
 		for i, m := range h.Members {
