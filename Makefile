@@ -107,15 +107,20 @@ test-integration: setup-integration ## Run the slow tests, and those that start 
 RACE_PKGS = $(addprefix ./internal/,daemon/... vault/crypt vault/raftlog vault/remote vault/s3 host/transport engine/run web/access web/jobs web/page)
 # The other tests of package vault repeat these code paths for each kind of damage, which would take minutes.
 RACE_VAULT_TESTS = Fanout|Stream|Watchdog|Slow|Hang|Fence|Throttle|ReadOnce
+RACE_FLAGS = -race -gcflags=all=-dwarf=false
 # It includes the integration tests that need only etcd or S3. The others skip themselves.
 # By default, the detector delays the exit of every child process by a second.
-GO_TEST_RACE = SALVOR_INTEGRATION= CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 GOGC=400 $(GO) test -race -gcflags=all=-dwarf=false -short -count=1 $(GO_TEST_FLAGS)
+GO_TEST_RACE = SALVOR_INTEGRATION= CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 GOGC=400 $(GO) test $(RACE_FLAGS) -short -count=1 $(GO_TEST_FLAGS)
 
 .PHONY: test-race
 test-race: ## Run the tests of the concurrent packages with the race detector (a C compiler)
 	$(GO) run ./test/setup
 	$(GO_TEST_RACE) $(RACE_PKGS)
 	$(GO_TEST_RACE) -run '$(RACE_VAULT_TESTS)' ./internal/vault
+
+.PHONY: compile-race
+compile-race:
+	CGO_ENABLED=1 GOGC=400 $(GO) list -export -test $(RACE_FLAGS) $(RACE_PKGS) ./internal/vault >/dev/null
 
 KUBERNETES    ?= 1.23 1.31 1.36 1.37 upgraded
 VERSION_PKGS   = $(addprefix ./internal/,cli kube/dump workflow/browse workflow/export repair/quarantine repair/quarantine/survey repair/recreate repair/rotate engine/run/execute engine/run/internal/apiwrite)

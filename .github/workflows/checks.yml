@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [demo-and-checks, test, integration-cli, integration-other, lab]
+        stage: [demo, test, integration-cli, integration-other, lab, checks]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}

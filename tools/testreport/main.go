@@ -1,5 +1,5 @@
 // Command testreport runs a command that prints "go test -json" events and
-// reports them for a CI log: failures in full, every skipped test with its
+// reports them for a CI log: failures in full, slow tests, every skipped test with its
 // reason, and one closing line "N passed, N failed, N skipped". It fails when
 // the command fails, when a test fails, when nothing ran, and when a test was
 // skipped for a reason that is not in the skips file.

@@ -82,12 +82,18 @@ func (r *report) event(e event) {
 	}
 }
 
+// slow is the number of seconds from which a test is listed with its time.
+const slow = 20
+
 // endTest counts a test or subtest.
 func (r *report) endTest(e event) {
 	at := id{e.Package, e.Test}
 	switch e.Action {
 	case "pass":
 		r.passed++
+		if e.Elapsed >= slow && !strings.Contains(e.Test, "/") {
+			fmt.Fprintf(r.out, "slow\t%s %s\t%.0fs\n", e.Package, e.Test, e.Elapsed)
+		}
 	case "skip":
 		r.skipped++
 		r.skips = append(r.skips, skip{at, reason(r.output[at])})
