@@ -201,18 +201,21 @@ func (all mirroredCases) hasGivenUpData(c mirroredCase) bool {
 	return c.BuiltRevision > 0 && c.Finished && !c.keptMembersData && !hasRollback
 }
 
-// sinceLastRestore returns the cases that came after the last one that has given up data.
-func (all mirroredCases) sinceLastRestore() mirroredCases {
-	if i := slices.IndexFunc(all, all.hasGivenUpData); i >= 0 {
-		return all[:i]
-	}
-	return all
+// ranOnCurrentData reports whether the data that a case ran on is still wanted. A later restore gives it up,
+// and so does the rollback of the case that had built it.
+func (all mirroredCases) ranOnCurrentData(c mirroredCase) bool {
+	return !slices.ContainsFunc(all, func(o mirroredCase) bool {
+		undoesItsCluster := o.Finished && o.IsRollback() && slices.ContainsFunc(all, func(built mirroredCase) bool {
+			return built.Name == o.Undoes && built.placedData && c.Began.After(built.Began)
+		})
+		return o.Began.After(c.Began) && (undoesItsCluster || all.hasGivenUpData(o))
+	})
 }
 
-// snapshots returns the files that the cases have saved and that no restore has given up, newest first.
+// snapshots returns the files that the cases have saved and that nobody has given up, newest first.
 func (all mirroredCases) snapshots() (paths []string) {
-	for _, c := range all.sinceLastRestore() {
-		if c.snapshot != "" {
+	for _, c := range all {
+		if c.snapshot != "" && all.ranOnCurrentData(c) {
 			paths = append(paths, c.snapshot)
 		}
 	}
@@ -227,11 +230,10 @@ func (all mirroredCases) leftoversOf(m cluster.Member) (out []snapshots.Leftover
 			out = append(out, l)
 		}
 	}
-	recent := len(all.sinceLastRestore())
-	for i, c := range all {
+	for _, c := range all {
 		tag := ".salvor-" + c.Name // see plan.dirSwaps
 		aside := []string{m.DataDir + tag, filepath.Join(m.DataDir, "member"+tag)}
-		if c.replacedMember && c.movedData && c.sourceRevision > 0 && i < recent {
+		if c.replacedMember && c.movedData && c.sourceRevision > 0 && all.ranOnCurrentData(c) {
 			add(snapshots.Leftover{Successor: c.sourceRevision}, aside...)
 			continue
 		}

@@ -78,19 +78,30 @@ func TestOtherHistoryOfASurvivorWasGivenUp(t *testing.T) {
 	}
 }
 
-func TestARestoreGivesUpWhatEarlierRepairsHaveLeft(t *testing.T) {
-	repair := mirroredCase{Name: "a", Finished: true, movedData: true, sourceRevision: 80, replacedMember: true, snapshot: "/a/before.db"}
-	restore := mirroredCase{Name: "b", Finished: true, BuiltRevision: 1e9}
+func TestARestoreOrRollbackGivesUpWhatEarlierRepairsHaveLeft(t *testing.T) {
+	hour := func(n int) time.Time { return time.Date(2026, 1, 2, n, 0, 0, 0, time.UTC) }
+	repair := mirroredCase{Name: "a", Began: hour(5), Finished: true, movedData: true, sourceRevision: 80, replacedMember: true, snapshot: "/a/before.db"}
+	restore := func(at int) mirroredCase {
+		return mirroredCase{Name: "b", Began: hour(at), Finished: true, BuiltRevision: 1e9, placedData: true}
+	}
+	rollback := func(at int, finished bool) mirroredCase {
+		return mirroredCase{Name: "b-rollback-1", Undoes: "b", Began: hour(at), Finished: finished}
+	}
 	for name, c := range map[string]struct {
-		later   mirroredCases
+		others  mirroredCases
 		offered bool
 	}{
-		"no restore":            {nil, true},
-		"a restore":             {mirroredCases{restore}, false},
-		"one that is undone":    {mirroredCases{{Name: "b-rollback-1", Finished: true}, restore}, true},
-		"a rebuild with itself": {mirroredCases{{Name: "b", Finished: true, BuiltRevision: 1e9, keptMembersData: true}}, true},
+		"no restore":                    {nil, true},
+		"an earlier restore":            {mirroredCases{restore(4)}, true},
+		"a later restore":               {mirroredCases{restore(6)}, false},
+		"a later one that is undone":    {mirroredCases{rollback(7, true), restore(6)}, true},
+		"an earlier one, undone before": {mirroredCases{rollback(4, true), restore(3)}, true},
+		"an earlier one, undone later":  {mirroredCases{rollback(6, true), restore(4)}, false},
+		"its rollback is unfinished":    {mirroredCases{rollback(6, false), restore(4)}, true},
+		"an earlier start is undone":    {mirroredCases{rollback(6, true), {Name: "b", Began: hour(4), Finished: true}}, true},
+		"a rebuild with itself":         {mirroredCases{{Name: "b", Began: hour(6), Finished: true, BuiltRevision: 1e9, keptMembersData: true}}, true},
 	} {
-		all := append(c.later, repair)
+		all := append(c.others, repair)
 		hasDir := slices.ContainsFunc(all.leftoversOf(cluster.Member{DataDir: "/d"}), func(l snapshots.Leftover) bool { return l.Path == "/d.salvor-a" })
 		if hasSnapshot := len(all.snapshots()) > 0; hasDir != c.offered || hasSnapshot != c.offered {
 			t.Errorf("%s: the data dir is offered: %v, and the snapshot: %v; want %v", name, hasDir, hasSnapshot, c.offered)
