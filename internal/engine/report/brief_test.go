@@ -168,14 +168,14 @@ func TestRollbackIsOfferedOnlyIfPossible(t *testing.T) {
 	}
 }
 
-func TestCanaryDoesNotMentionLoss(t *testing.T) {
-	for task, want := range map[plan.Task]bool{plan.TaskCanary: false, "": true} {
-		p := plan.Plan{Task: task, Steps: plan.OneAfterAnother("cp-1", action.AwaitAPI{})}
+func TestOnlyARecoveryPromisesAllWrites(t *testing.T) {
+	for name, p := range map[string]plan.Plan{"recovery": {}, "canary": {Task: plan.TaskCanary}, "rollback": {Undoes: "other"}} {
+		p.Steps = plan.OneAfterAnother("cp-1", action.AwaitAPI{})
 		p.Loss.Revisions, p.Loss.Proven = cluster.Is(int64(0)), true
 		for _, verbose := range []bool{false, true} {
 			got := string(render(t, func(w io.Writer) error { return Plan(w, p, Options{Verbose: verbose}) }))
-			if strings.Contains(got, "Nothing is lost") != want {
-				t.Errorf("task %q, verbose %t: want \"Nothing is lost\" = %t, got:\n%s", task, verbose, want, got)
+			if want := name == "recovery"; strings.Contains(got, "Nothing is lost") != want {
+				t.Errorf("%s, verbose %t: want \"Nothing is lost\" = %t, got:\n%s", name, verbose, want, got)
 			}
 		}
 	}

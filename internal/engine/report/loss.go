@@ -26,7 +26,11 @@ func (o Options) planLoss(p plan.Plan) (Mark, string) {
 	if p.OverwritesFiles() {
 		return MarkBad, o.text(i18n.Textf("Files in existing PVCs are overwritten. Changes to them since the backup are lost."))
 	}
-	return o.withCarriedLoss(p, lossMark(p.Loss), o.lossText(p.Loss))
+	own := o.lossText(p.Loss)
+	if p.Undoes != "" && p.Loss.None() { // it has compared no data, and so knows nothing of what was lost before
+		own = o.sayf("This plan discards none of the data that the members have now.")
+	}
+	return o.withCarriedLoss(p, lossMark(p.Loss), own)
 }
 
 // lossText describes a loss in full sentences, including any uncertainty about it.
