@@ -237,7 +237,7 @@ func hasAppliedMore(a, b *source) bool {
 }
 
 // hasEntry reports whether a source's WAL has an entry. One leader has written all entries of a term, so
-// a WAL that ends in that term has it too.
+// a WAL that ends in that term has it too, unless it records another term for that index.
 func hasEntry(x *source, p view.Position) bool {
 	log, read := x.wal.Log()
 	if !read {
@@ -248,8 +248,7 @@ func hasEntry(x *source, p view.Position) bool {
 		end.Index = max(end.Index, live.Index)
 	}
 	inRange := p.Term > 0 && p.Index > 0 && !log.StartsAfter(p.Index) && p.Index <= end.Index
-	hasTerm := log.TermAt(p.Index) == p.Term || end.Term == p.Term
-	return inRange && hasTerm
+	return inRange && cmp.Or(log.TermAt(p.Index), end.Term) == p.Term
 }
 
 // sharesWrites reports whether a snapshot has writes of a member's WAL, or of a WAL of the same history.

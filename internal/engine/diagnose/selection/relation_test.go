@@ -216,6 +216,22 @@ func TestRunningWALGrowsOnlyWithAQuorumInItsLastTerm(t *testing.T) {
 	})
 }
 
+// Reverted disks use a term again, but may begin it at a later index.
+func TestWALLacksAnEntryThatItHasInAnotherTerm(t *testing.T) {
+	setup := func(s *scene) {
+		s.y.wal.Facts.Disk.Value.Log.Value.Terms = []cluster.TermStart{{Term: 3, From: 1}, {Term: 4, From: 25}}
+	}
+	checkVariants(t, setup, func(s *scene) bool { return hasEntry(s.y, view.Position{Term: 4, Index: 25}) }, map[bool]variants{
+		true: {
+			"the term begins there": unchanged,
+			"it records no terms":   func(s *scene) { s.y.wal.Facts.Disk.Value.Log.Value.Terms = nil },
+		},
+		false: {
+			"the term begins later": func(s *scene) { s.y.wal.Facts.Disk.Value.Log.Value.Terms[1].From = 26 },
+		},
+	})
+}
+
 func TestBumpEndsTheHistoryOfAStoredSource(t *testing.T) {
 	setup := func(s *scene) { s.x.data.Revision, s.y.data.Revision = 10, cluster.RevisionBump+20 }
 	checkVariants(t, setup, func(s *scene) bool { return s.wasGivenUp(s.x, s.y) }, map[bool]variants{
