@@ -4,7 +4,6 @@
 # These targets ship or measure a static binary, or run one in a chroot or in the lab.
 STATIC := build release test-integration test-versions test-arm64 mutants capture bench
 $(STATIC) bench-% lab-%: export CGO_ENABLED := 0
-$(STATIC) bench-% lab-%: export GOFLAGS := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
 
 GO       ?= go
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
@@ -18,7 +17,8 @@ ifeq ($(SMALL),1)
 LDFLAGS  += -funcalign=16
 # These packages mostly wait for hosts and servers. Compiled without inlining, they make the binary 5 MiB smaller.
 COLD_PKGS = k8s.io/... github.com/aws/... ./internal/base/cluster $(patsubst %,./internal/%/...,cli config daemon demo engine repair web workflow)
-GCFLAGS   = $(foreach p,$(COLD_PKGS),-gcflags=$(p)=-l)
+# -trimpath makes the binary reproducible.
+SMALL_FLAGS = -trimpath $(foreach p,$(COLD_PKGS),-gcflags=$(p)=-l)
 endif
 
 # The linter is built outside the tree, once for each combination of its version and the Go version.
@@ -63,8 +63,8 @@ bin/salvor-linux-%: build
 	GOOS=linux GOARCH=$* $(MAKE) --no-print-directory build BIN=$@
 
 .PHONY: build
-build: ## Build bin/salvor, a static and reproducible binary (SMALL=1 builds it as for a release)
-	$(GO) build -buildvcs=false $(GCFLAGS) -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/salvor
+build: ## Build bin/salvor, a static binary (SMALL=1 builds it small and reproducible, as for a release)
+	$(GO) build -buildvcs=false $(SMALL_FLAGS) -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/salvor
 
 .PHONY: translations
 translations: ## List the messages that lack a Chinese translation
@@ -79,8 +79,11 @@ release-test: release ## Install each file of a release and run the demo from it
 	test/release/install.sh dist
 
 # With CI=true, no result is taken from Go's cache, and a reporter fails the run if a test
-# was skipped for a reason that is not in .ci/skips.txt. GOGC speeds up the compiler and the linker, and the tests run without it.
-GO_TEST_FLAGS = -vet=off -exec 'env -u GOGC' -timeout $(TEST_TIMEOUT) $(TEST_FLAGS)
+# was skipped for a reason that is not in .ci/skips.txt. GOGC speeds up the compiler, the linker and the unit tests.
+# The other tests run Salvor with its own settings.
+TEST_EXEC = -exec 'env -u GOGC'
+test: TEST_EXEC =
+GO_TEST_FLAGS = -vet=off $(TEST_EXEC) -timeout $(TEST_TIMEOUT) $(TEST_FLAGS)
 ifeq ($(CI),true)
 GO_TEST = GOGC=400 $(GO) run -C tools ./testreport -dir .. -skips ../.ci/skips.txt -- $(GO) test -count=1 -json $(GO_TEST_FLAGS)
 else

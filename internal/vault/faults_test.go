@@ -8,6 +8,7 @@ import (
 	mathrand "math/rand/v2"
 	"os"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -357,6 +358,7 @@ func TestTapesThatRotate(t *testing.T) {
 
 // A large part is read only once, and memory use does not grow with its size.
 func TestMemoryAndOnePass(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
 	w := newWorld(t, 2)
 	w.cfg.Chunk = 4 << 20
 	const size = 96 << 20

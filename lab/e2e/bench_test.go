@@ -54,7 +54,7 @@ var programs = sync.OnceValues(func() (string, error) {
 		return "", err
 	}
 	dir := filepath.Join(builder.Cache, "lab", "programs")
-	_, err = proc.Cmd{Args: []string{"go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", dir + "/", "./cmd/salvor", "./lab"},
+	_, err = proc.Cmd{Args: []string{"go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", dir + "/", "./cmd/salvor", "./lab"},
 		Dir: builder.Tree, Env: []string{"CGO_ENABLED=0"}}.Output(context.Background())
 	return dir, err
 })

@@ -200,7 +200,7 @@ func (s Suite) execute(ctx context.Context, test Test, logFile, scratch string) 
 		return "", err
 	}
 	defer log.Close()
-	cmd := exec.CommandContext(ctx, "go", "test", "-trimpath", "-vet=off", "-count=1", "-v", "-timeout", hangLimit, "-run", "^"+test.function+"$", ".")
+	cmd := exec.CommandContext(ctx, "go", "test", "-vet=off", "-count=1", "-v", "-timeout", hangLimit, "-run", "^"+test.function+"$", ".")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join(s.Tree, test.pkg), log, log
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOTMPDIR="+scratch, "SALVOR_LAB=1", "SALVOR_LAB_LAYOUT="+test.Layout, "SALVOR_LAB_SEED="+test.seed,
 		"SALVOR_LAB_KUBERNETES="+s.Kubernetes)

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/test/captured"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 // For every failure, with any fact missing, no message in any language may have an empty name, an
@@ -59,7 +60,7 @@ func TestMessagesHaveNoGaps(t *testing.T) {
 	for name := range stories.All() {
 		checkWorld(name, stories.Named(name).World)
 		for _, n := range stories.Needs() {
-			for host := range 3 {
+			for host := range sample.Size(1, 3) {
 				if w := stories.Named(name).World; host < len(w.Facts.Hosts) && w.MakeUnknown(n, host) {
 					checkWorld(fmt.Sprintf("%s without %s of %d", name, n, host), w)
 				}

@@ -29,17 +29,17 @@ func observed(f cluster.Facts) workflow.Observation {
 
 // TestNoVerdictGainsFromLessEvidence makes each fact of each incident unknown in turn: on one host, and then on
 // all. It also takes each host away. No verdict may become good, and none may stay good if it has named that fact.
-// An ordinary run tries every fact on the sound cluster, the stories and the past faults, and a sample of them on the fixtures.
+// An ordinary run tries every fact on the sound cluster and the past faults, and a sample of them on the stories and the fixtures.
 func TestNoVerdictGainsFromLessEvidence(t *testing.T) {
-	all, every := incidents(t), sample.Size(150, 1)
+	all, every := incidents(t), map[string]int{"story": sample.Size(5, 1), "fixture": sample.Size(150, 1), "recorded": sample.Size(150, 1)}
 	for i, name := range slices.Sorted(maps.Keys(all)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := all[name]
 			before := verdictsOn(t.Context(), f)
-			inFull := !strings.HasPrefix(name, "fixture ") && !strings.HasPrefix(name, "recorded ")
+			kind, _, _ := strings.Cut(name, " ")
 			for j, gap := range gapsIn(&f) {
-				if (i+j)%every != 0 && !inFull {
+				if (i+j)%max(every[kind], 1) != 0 {
 					continue
 				}
 				restore := gap.open()

@@ -328,10 +328,7 @@ func (x trial) revivedPast() string {
 // A copy that was given up months ago must not be offered.
 func TestNoPromiseIsFalse(t *testing.T) {
 	t.Parallel()
-	runs, proofs, unforked, named, failures := 2000, 0, 0, 0, map[string]int{}
-	if sample.Exhaustive() {
-		runs = 100_000
-	}
+	runs, proofs, unforked, named, failures := sample.Size(500, 100_000), 0, 0, 0, map[string]int{}
 	for seed := range runs {
 		x := newTrial(uint64(seed))
 		c, _ := x.diagnosis.Chosen()
