@@ -57,13 +57,14 @@ func (m *testMember) write(version string, objects int) []walstream.Entry {
 		m.t.Fatal(err)
 	}
 	defer r.client.Close()
-	log := walstream.Follow(0, applied.Index+1-uint64(objects), m.WAL())
+	log := walstream.Follow(0, 0, m.WAL())
 	defer log.Close()
 	entries, err := log.Read(applied, 1<<20)
-	if err != nil || len(entries) != objects {
-		m.t.Fatalf("got %d entries, %v; want %d", len(entries), err, objects)
+	entries = slices.DeleteFunc(entries, func(e walstream.Entry) bool { return len(e.Writes()) == 0 }) // etcd adds its own at any time
+	if err != nil || len(entries) < objects {
+		m.t.Fatalf("got %d entries, %v; want at least %d", len(entries), err, objects)
 	}
-	return entries
+	return entries[len(entries)-objects:]
 }
 
 // wantEdits checks that the output leads from one version of some objects to another.
