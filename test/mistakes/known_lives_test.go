@@ -135,6 +135,14 @@ func TestIntegrationKnownLives(t *testing.T) {
 			{Do: "rollback", Which: 2, Flag: "printed"},
 			{Do: "rollback", Which: 1, Flag: "printed"},
 		},
+		"start-hides-loss-of-rollback": {
+			{Do: "write"},
+			{Do: "snapshot"},
+			{Do: "restore", Flag: "printed"},
+			{Do: "write"},
+			{Do: "rollback", Flag: "printed"},
+			{Do: "cut power"},
+		},
 		"resume-starts-reverted-disks": {
 			{Do: "write"},
 			{Do: "ship"},

@@ -76,19 +76,38 @@ func (g *gathering) unverifiedAttempts(ctx context.Context, record cluster.CaseR
 }
 
 // addRecentLosses makes the plan inherit the loss of a rebuild that has run all its steps but has not passed
-// verification, and that of a rollback which has brought the outage back.
+// verification, and that of a rollback after which the cluster has not worked.
 func (g *gathering) addRecentLosses(ctx context.Context) {
 	if record, found := g.Facts.Cases().RecentRebuild(g.Facts.At); found && len(g.choices.Attempts) == 0 {
 		g.choices.Attempts = g.unverifiedAttempts(ctx, record)
 	}
-	if record, built := g.Facts.Cases().RecentRollback(g.Facts.At); built > 0 && !g.Diagnosis.HasQuorum() {
-		switch c, err := g.readCase(ctx, record); {
-		case err != nil:
-			g.choices.Rollback = plan.Attempt{Case: record.Name, Loss: unreadAttempt(record, err).Loss, Rollback: true, BuiltRevision: built}
-		case !c.Plan.StartsQuorum():
-			g.choices.Rollback = plan.Attempt{Case: c.Name, Loss: c.Plan.Loss, Rollback: true, BuiltRevision: built}
-		}
+	record, built := g.Facts.Cases().RecentRollback(g.Facts.At)
+	if built == 0 {
+		return
 	}
+	loss, hadQuorum := selection.Loss{}, g.Diagnosis.HasQuorum()
+	if c, err := g.readCase(ctx, record); err != nil {
+		loss = unreadAttempt(record, err).Loss
+	} else {
+		loss, hadQuorum = c.Plan.Loss, hadQuorum || c.Plan.StartsQuorum()
+	}
+	if !hadQuorum || !g.wasWrittenSince(ctx, record) {
+		g.choices.Rollback = plan.Attempt{Case: record.Name, Loss: loss, Rollback: true, BuiltRevision: built}
+	}
+}
+
+// wasWrittenSince reports whether the data that a rollback has put back goes beyond all that the undone case saw.
+func (g *gathering) wasWrittenSince(ctx context.Context, rollback cluster.CaseRecord) bool {
+	all := g.Facts.Cases()
+	undone := all[slices.IndexFunc(all, func(r cluster.CaseRecord) bool { return r.Name == rollback.Undoes })]
+	c, err := g.readCase(ctx, undone)
+	if err != nil || c.Diagnosis == nil {
+		return false
+	}
+	return slices.ContainsFunc(g.Diagnosis.Candidates, func(now selection.Candidate) bool {
+		wasReached := func(then selection.Candidate) bool { return then.Reached() >= now.Reached() }
+		return now.Reached() < undone.BuiltRevision && !slices.ContainsFunc(c.Diagnosis.Candidates, wasReached)
+	})
 }
 
 // unreadAttempt stands for a case that could not be read, and so may have lost anything.
