@@ -105,7 +105,10 @@ func (g *gathering) wasWrittenSince(ctx context.Context, rollback cluster.CaseRe
 		return false
 	}
 	return slices.ContainsFunc(g.Diagnosis.Candidates, func(now selection.Candidate) bool {
-		wasReached := func(then selection.Candidate) bool { return then.Reached() >= now.Reached() }
+		wasReached := func(then selection.Candidate) bool {
+			mayReachFurther := !then.Stored() && !then.Revision.OK && then.MinRevision > 0 // its WAL was not replayed
+			return mayReachFurther || then.Reached() >= now.Reached()
+		}
 		return now.Reached() < undone.BuiltRevision && !slices.ContainsFunc(c.Diagnosis.Candidates, wasReached)
 	})
 }
