@@ -67,9 +67,9 @@ func (c *Client) ServiceEndpoints(ctx context.Context, namespace, name string) (
 	return all, err
 }
 
-// SandboxEvents returns the Events of the pods in a namespace that could not get a sandbox.
-func (c *Client) SandboxEvents(ctx context.Context, namespace string) (all []corev1.Event, err error) {
-	path := namespacePath(namespace) + "/events?fieldSelector=" + url.QueryEscape("reason=FailedCreatePodSandBox")
+// EventsWithReason returns the Events in a namespace that have a reason.
+func (c *Client) EventsWithReason(ctx context.Context, namespace, reason string) (all []corev1.Event, err error) {
+	path := namespacePath(namespace) + "/events?fieldSelector=" + url.QueryEscape("reason="+reason)
 	err = listPaged(ctx, c, path, mediaJSON, 500, func(e *corev1.Event) { all = append(all, *e) })
 	return all, err
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -52,8 +53,7 @@ func linkOf(spec corev1.PodSpec) cluster.LinkName {
 }
 
 // failingDaemons returns the failing pods on other nodes of the DaemonSets that provide a link.
-func (n Node) failingDaemons(ctx context.Context) (all []addOn) {
-	sets, _ := n.API.DaemonSets(ctx) // the node's own requests show whether the API works
+func (n Node) failingDaemons(ctx context.Context, sets []appsv1.DaemonSet) (all []addOn) {
 	for _, s := range sets {
 		if linkOf(s.Spec.Template.Spec) != "" && s.Status.NumberUnavailable > 0 {
 			pods, _ := n.API.SelectedPods(ctx, s.Namespace, metav1.FormatLabelSelector(s.Spec.Selector))
@@ -61,6 +61,45 @@ func (n Node) failingDaemons(ctx context.Context) (all []addOn) {
 		}
 	}
 	return all[:min(len(all), maxAddOns)]
+}
+
+const (
+	// failedCreate is the reason of a controller's Event about a pod that the API server has rejected.
+	failedCreate = "FailedCreate"
+	// eventRepeats is more than the longest pause of a controller between two attempts to create a pod.
+	eventRepeats = 20 * time.Minute
+)
+
+// rejectedDaemons returns the pods that the DaemonSets which provide a link cannot create on some nodes. Each is named
+// after its DaemonSet.
+func (n Node) rejectedDaemons(ctx context.Context, sets []appsv1.DaemonSet, nodes func() []string) (all []cluster.AddOnPod) {
+	for _, s := range sets {
+		if linkOf(s.Spec.Template.Spec) == "" || s.Status.CurrentNumberScheduled >= s.Status.DesiredNumberScheduled {
+			continue
+		}
+		events, _ := n.API.EventsWithReason(ctx, s.Namespace, failedCreate) // the node's own requests show whether the API works
+		if pods, err := n.API.SelectedPods(ctx, s.Namespace, metav1.FormatLabelSelector(s.Spec.Selector)); err == nil {
+			all = append(all, rejectedOn(append([]string{n.Name}, nodes()...), s, pods, events, time.Now())...)
+		}
+	}
+	return all[:min(len(all), maxAddOns)]
+}
+
+// rejectedOn returns an entry for each of the nodes that has no pod of a DaemonSet, if a recent Event says why.
+func rejectedOn(nodes []string, s appsv1.DaemonSet, pods []corev1.Pod, events []corev1.Event, now time.Time) (all []cluster.AddOnPod) {
+	events = slices.DeleteFunc(slices.Clone(events), func(e corev1.Event) bool {
+		return e.InvolvedObject.UID != s.UID || now.Sub(e.LastTimestamp.Time) > eventRepeats
+	})
+	if len(events) == 0 {
+		return nil
+	}
+	last := slices.MaxFunc(events, func(a, b corev1.Event) int { return a.LastTimestamp.Compare(b.LastTimestamp.Time) })
+	for _, node := range nodes {
+		if !slices.ContainsFunc(pods, func(p corev1.Pod) bool { return p.Spec.NodeName == node || p.Spec.NodeName == "" }) {
+			all = append(all, cluster.AddOnPod{Link: linkOf(s.Spec.Template.Spec), Pod: s.Namespace + "/" + s.Name, Node: node, Failure: failedCreate, Error: last.Message})
+		}
+	}
+	return all
 }
 
 // failingAmong returns the pods that provide a link, and fail.

@@ -1,9 +1,11 @@
 package workloads
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -79,5 +81,30 @@ func TestANodeLocalDNSCacheIsNoServiceProxy(t *testing.T) {
 		Containers: []corev1.Container{{Ports: []corev1.ContainerPort{{ContainerPort: 53}}}}}
 	if got := linkOf(spec); got != "" {
 		t.Errorf("got the link %q, want none", got)
+	}
+}
+
+func TestAMissingDaemonFailsOnlyWithARecentRejection(t *testing.T) {
+	now, set := time.Now(), appsv1.DaemonSet{UID: "proxy"}
+	rejection := corev1.Event{InvolvedObject: corev1.ObjectReference{UID: set.UID}, LastTimestamp: metav1.NewTime(now)}
+	old, foreign := rejection, rejection
+	old.LastTimestamp, foreign.InvolvedObject.UID = metav1.NewTime(now.Add(-time.Hour)), "other"
+	for name, c := range map[string]struct {
+		event corev1.Event
+		podOn string
+		want  []string
+	}{
+		"rejected":             {rejection, "a", []string{"b"}},
+		"a pod is on its way":  {rejection, "", nil},
+		"rejected an hour ago": {old, "a", nil},
+		"another is rejected":  {foreign, "a", nil},
+	} {
+		var got []string
+		for _, p := range rejectedOn([]string{"a", "b"}, set, []corev1.Pod{{Spec: corev1.PodSpec{NodeName: c.podOn}}}, []corev1.Event{c.event}, now) {
+			got = append(got, p.Node)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got the nodes %q, want %q", name, got, c.want)
+		}
 	}
 }

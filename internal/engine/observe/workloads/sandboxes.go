@@ -50,7 +50,7 @@ func (n Node) ownSandboxFailures(ctx context.Context, pods []corev1.Pod) (found 
 
 // reportedFailures returns the recent failures in the Events of a namespace.
 func (n Node) reportedFailures(ctx context.Context, namespace string) (found []cluster.SandboxFailure, err error) {
-	events, err := n.API.SandboxEvents(ctx, namespace)
+	events, err := n.API.EventsWithReason(ctx, namespace, "FailedCreatePodSandBox")
 	for _, e := range events {
 		f := cluster.SandboxFailure{Node: e.Source.Host, Pod: e.InvolvedObject.Namespace + "/" + e.InvolvedObject.Name, Error: e.Message,
 			Attempts: int(max(e.Count, 1)), First: e.FirstTimestamp.UTC(), Last: e.LastTimestamp.UTC()}

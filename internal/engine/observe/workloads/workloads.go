@@ -51,6 +51,7 @@ func (n Node) Observe(ctx context.Context) (w cluster.Workloads, err error) {
 		}
 	})
 	var daemons []addOn
+	var rejected []cluster.AddOnPod
 	var otherDNS []cluster.NodeRequest
 	otherPods := make(chan []cluster.NodeRequest, 1) // it can take as long as the requests that follow the others
 	if n.IsAdmin {
@@ -58,7 +59,10 @@ func (n Node) Observe(ctx context.Context) (w cluster.Workloads, err error) {
 		nodes := sync.OnceValue(func() []string { return n.otherNodes(ctx) })
 		wg.Go(func() { otherDNS = n.otherDNS(ctx, nodes()) })
 		go func() { otherPods <- n.reachOtherPods(ctx, nodes()) }()
-		wg.Go(func() { daemons = n.failingDaemons(ctx) })
+		wg.Go(func() {
+			sets, _ := n.API.DaemonSets(ctx) // the node's own requests show whether the API works
+			daemons, rejected = n.failingDaemons(ctx, sets), n.rejectedDaemons(ctx, sets, nodes)
+		})
 	}
 	wg.Wait()
 	if err := cmp.Or(podsErr, serviceErr, dnsErr); err != nil {
@@ -75,7 +79,7 @@ func (n Node) Observe(ctx context.Context) (w cluster.Workloads, err error) {
 	}
 	if n.IsAdmin {
 		w.HasPolicies = n.mayBeFiltered(ctx, w, dns, own)
-		w.AddOns = n.explain(ctx, slices.Concat(failingAmong(own), daemons, n.suspects(ctx, w, own, dns)))
+		w.AddOns = append(n.explain(ctx, slices.Concat(failingAmong(own), daemons, n.suspects(ctx, w, own, dns))), rejected...)
 		w.OtherPods = <-otherPods
 	}
 	return w, nil
