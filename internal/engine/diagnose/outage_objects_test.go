@@ -68,16 +68,20 @@ func TestSuspectsWithoutAnUndoAreOnlyShown(t *testing.T) {
 
 func TestUndoHasFailedWhileItsLinkIsBroken(t *testing.T) {
 	dns := suspecting(withPods().DNSCrashes(), cluster.LinkDNS, "undo it")
+	withWorker, worker := dns, dns.Repairs()[0]
+	worker.Host = "worker-1"
+	withWorker.Outages = append([]diagnose.Outage{worker}, dns.Outages...)
 	for name, c := range map[string]struct {
 		before diagnose.Diagnosis
 		now    *stories.World
 		want   bool
 	}{
-		"another error":       {dns, withPods().DNSCrashes().EachWorkloads(func(x *cluster.Workloads) { x.DNS.Error = "i/o timeout" }), true},
-		"an earlier link":     {dns, withPods().EachWorkloads(func(x *cluster.Workloads) { x.ServiceIP.Error = "i/o timeout" }), true},
-		"a later link":        {dns, withoutDiscovery(), false},
-		"healthy":             {dns, withPods(), false},
-		"bindings stay there": {suspecting(withLostBinding(), cluster.LinkControllers, "undo it"), withLostBinding(), false},
+		"another error":        {dns, withPods().DNSCrashes().EachWorkloads(func(x *cluster.Workloads) { x.DNS.Error = "i/o timeout" }), true},
+		"an earlier link":      {dns, withPods().EachWorkloads(func(x *cluster.Workloads) { x.ServiceIP.Error = "i/o timeout" }), true},
+		"a worker is left out": {withWorker, withPods().DNSCrashes(), true},
+		"a later link":         {dns, withoutDiscovery(), false},
+		"healthy":              {dns, withPods(), false},
+		"bindings stay there":  {suspecting(withLostBinding(), cluster.LinkControllers, "undo it"), withLostBinding(), false},
 	} {
 		if got := diagnose.Diagnose(c.now.Facts).IsNoBetterThan(c.before); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)

@@ -53,8 +53,12 @@ func (d Diagnosis) WantedWorkers(f cluster.Facts) (names []string) {
 }
 
 // IsNoBetterThan reports whether each link that an earlier diagnosis meant to repair still fails with the same error.
+// A worker that was not examined again does not speak for an undo.
 func (d Diagnosis) IsNoBetterThan(before Diagnosis) bool {
-	return len(before.Repairs()) > 0 && !slices.ContainsFunc(before.Repairs(), func(was Outage) bool {
+	repairs := slices.DeleteFunc(slices.Clone(before.Repairs()), func(was Outage) bool {
+		return was.Undoes && !slices.ContainsFunc(d.Chain, func(n chain.Node) bool { return n.Host == was.Host })
+	})
+	return len(repairs) > 0 && !slices.ContainsFunc(repairs, func(was Outage) bool {
 		return !d.undoHasFailed(was) && !slices.ContainsFunc(d.Outages, func(o Outage) bool {
 			return o.Host == was.Host && o.Link.Name == was.Link.Name && o.Link.Error != "" && logscan.SameError(o.Link.Error, was.Link.Error)
 		})
