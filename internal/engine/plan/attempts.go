@@ -18,7 +18,7 @@ type Attempt struct {
 	Replaced bool `json:"replaced,omitempty"`
 	// Unverified is true if it has run all its steps, but has not passed verification.
 	Unverified bool `json:"unverified,omitempty"`
-	// Rollback is true if it has moved the cluster with BuiltRevision aside, and so has brought the outage back.
+	// Rollback is true if it has moved the cluster with BuiltRevision aside, and the earlier one has not worked since.
 	Rollback bool `json:"rollback,omitempty"`
 	// Built and BuiltRevision are the ID and the first revision of the cluster that it has built, if any.
 	Built         cluster.ID `json:"built,omitempty"`

@@ -85,7 +85,8 @@ func (g *gathering) addRecentLosses(ctx context.Context) {
 	if built == 0 {
 		return
 	}
-	loss, hadQuorum := selection.Loss{}, g.Diagnosis.HasQuorum()
+	var loss selection.Loss
+	hadQuorum := g.Diagnosis.HasQuorum()
 	if c, err := g.readCase(ctx, record); err != nil {
 		loss = unreadAttempt(record, err).Loss
 	} else {
