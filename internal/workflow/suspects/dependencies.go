@@ -29,6 +29,9 @@ type dependencies struct {
 	rejects map[worklist.Need]bool
 	// backends has the workloads that the link's Services select or have selected.
 	backends map[worklist.Need]bool
+	// workloads provide the link, and bystanders are the other changed objects that can affect them.
+	workloads  []worklist.Ref
+	bystanders map[worklist.Need]bool
 	// worked is when the link is last known to have worked.
 	worked time.Time
 	// onlyMissing is true if the link is broken because the objects do not exist.
@@ -63,6 +66,9 @@ func newFinder(ctx context.Context, cfg cluster.Config, api *rpc.Host, q Questio
 	}
 	if len(all) > 0 {
 		f.addLink(q)
+	}
+	if q.Link.Name != cluster.LinkDiscovery { // an aggregated API is not worth a guess
+		f.addBystanders(all)
 	}
 	return f
 }
@@ -162,6 +168,9 @@ func (f *finder) addDNS(facts cluster.Facts) {
 		if namespace, name, found := strings.Cut(w.DNSService, "/"); found {
 			f.addService(namespace, name)
 		}
+		if len(w.DNSPods.Value) > 0 { // the proxy may still send the queries to earlier pods
+			f.addDaemons(cluster.LinkServices)
+		}
 		for _, s := range f.formerOf(collection("", "Service", "")) {
 			if w.DNS.Address != "" && edit.Text(s.Body, "spec", "clusterIP") == w.DNS.Address {
 				f.addService(s.Namespace, s.Name)
@@ -241,6 +250,7 @@ func (f *finder) addWorkload(r worklist.Ref) {
 		return
 	}
 	f.add(r.ID())
+	f.workloads = append(f.workloads, r)
 	for _, o := range f.versions(r) {
 		for _, n := range recreate.Needs(o) {
 			f.add(n.Need, r)
@@ -249,9 +259,10 @@ func (f *finder) addWorkload(r worklist.Ref) {
 		f.add(account, r)
 		f.addPermissions(account, r)
 	}
-	for _, e := range f.list(collection("", "Event", r.Namespace)) {
-		if isCurrentEventOf(e, r, time.Now()) {
-			f.addRejecting(r, edit.Text(e.Body, "message"))
+	events := f.list(collection("", "Event", r.Namespace))
+	for _, e := range events {
+		if w, isCurrent := rejectedWorkload(e, time.Now()); isCurrent && w.ID() == r.ID() {
+			f.addRejecting(r, edit.Text(e.Body, "message"), events)
 		}
 	}
 }
@@ -259,12 +270,15 @@ func (f *finder) addWorkload(r worklist.Ref) {
 // eventRepeats is more than the longest pause of a controller between two attempts to create a pod.
 const eventRepeats = 20 * time.Minute
 
-func isCurrentEventOf(event recreate.Object, workload worklist.Ref, now time.Time) bool {
+// rejectedWorkload returns the workload that an Event is about, and reports whether it may still be unable to create a pod.
+func rejectedWorkload(event recreate.Object, now time.Time) (w worklist.Ref, isCurrent bool) {
 	kind, name := edit.Text(event.Body, "involvedObject", "kind"), edit.Text(event.Body, "involvedObject", "name")
 	if kind == "ReplicaSet" { // it is named after its Deployment and a hash
 		kind, name = "Deployment", name[:max(0, strings.LastIndex(name, "-"))]
 	}
-	return kind == workload.Kind && name == workload.Name && now.Sub(timeOf(event.Body, "lastTimestamp")) < eventRepeats
+	w = collection("apps", kind, event.Namespace)
+	w.Name = name
+	return w, now.Sub(timeOf(event.Body, "lastTimestamp")) < eventRepeats
 }
 
 // timeOf returns the zero time for a field that is absent.
@@ -302,13 +316,21 @@ func binds(binding recreate.Object, subject worklist.Need) bool {
 	})
 }
 
-// addRejecting adds the changed objects that a controller's failure to create a pod points at.
-func (f *finder) addRejecting(workload worklist.Ref, message string) {
+// addRejecting adds the changed objects that a controller's failure to create a pod points at. Their users are all
+// the add-ons that they reject, because a controller tries again only after minutes unless its workload is restarted.
+func (f *finder) addRejecting(workload worklist.Ref, message string, events []recreate.Object) {
 	f.errors = append(f.errors, message)
 	for _, o := range f.former {
-		if isNamedBy(o, workload.Namespace, message) {
-			f.add(o.ID(), workload)
-			f.rejects[o.ID()] = true
+		if !isNamedBy(o, workload.Namespace, message) {
+			continue
+		}
+		f.add(o.ID(), workload)
+		f.rejects[o.ID()] = true
+		for _, e := range events {
+			other, isCurrent := rejectedWorkload(e, time.Now())
+			if isCurrent && other.Is("apps/DaemonSet", "apps/Deployment") && isNamedBy(o, workload.Namespace, edit.Text(e.Body, "message")) {
+				f.add(o.ID(), other)
+			}
 		}
 	}
 }

@@ -21,18 +21,21 @@ type hypothesis struct {
 	workloads []worklist.Ref
 	// isBlamed is true if an error points at one of the changes.
 	isBlamed bool
-	// needsPerson is true if the undo would weaken admission control, or bring back a credential that was replaced.
+	// needsPerson is true if the undo would weaken a security control, or bring back a credential that was replaced.
 	needsPerson bool
+	// isGuess is true if the changed objects are bystanders.
+	isGuess bool
 }
 
 func (h hypothesis) has(c changes.Change) bool {
 	return slices.ContainsFunc(h.changes, func(own changes.Change) bool { return own.ID == c.ID })
 }
 
-// byHand returns the IDs of the changes that are left to a person, and that can still be undone.
+// byHand returns the IDs of the changes that are left to a person, and that can still be undone. A guess
+// needs an error that points at it.
 func (h hypothesis) byHand() (ids []string) {
 	for _, c := range h.changes {
-		if h.needsPerson && c.Unknown.IsZero() {
+		if h.needsPerson && c.Unknown.IsZero() && (h.isBlamed || !h.isGuess) {
 			ids = append(ids, c.ID)
 		}
 	}
@@ -59,18 +62,24 @@ func (h hypothesis) text() i18n.Text {
 	return i18n.Textf("undo %d changes, the last of them %s to %s", len(h.changes), first.ID, first.Object.String())
 }
 
-// hypotheses groups the changes to the dependencies by command. Those that an error points at come first, and
-// otherwise the newest. list is newest first. If asOne is true, all of them are known to be at fault.
+// hypotheses groups the changes by command. Those to dependencies come before the guesses. Within each kind, those
+// that an error points at come first, and otherwise the newest. list is newest first. If asOne is true, all of them are known to be at fault.
 func (f *finder) hypotheses(list []changes.Change, asOne bool) (all []hypothesis) {
-	index := map[string]int{}
+	type group struct {
+		command string
+		isGuess bool
+	}
+	index := map[group]int{}
 	for _, c := range f.candidates(list) {
 		id := c.Object.ID()
-		key := cmp.Or(c.Command, c.ID)
+		key := group{cmp.Or(c.Command, c.ID), f.bystanders[id]}
 		if asOne {
-			key = ""
+			key.command = ""
+		} else if c.Object.Is("/Node") && len(c.Fields) > 0 { // kubectl edits the nodes one by one
+			key.command = c.Fields[0].Path
 		}
 		if _, seen := index[key]; !seen {
-			index[key], all = len(all), append(all, hypothesis{})
+			index[key], all = len(all), append(all, hypothesis{isGuess: key.isGuess})
 		}
 		h := &all[index[key]]
 		h.changes, h.workloads = append(h.changes, c), append(h.workloads, f.users[id]...)
@@ -78,21 +87,25 @@ func (f *finder) hypotheses(list []changes.Change, asOne bool) (all []hypothesis
 		h.needsPerson = h.needsPerson || f.isSensitive(c)
 	}
 	for i := range all {
-		f.addDeletedAlong(&all[i], list)
+		if !all[i].isGuess {
+			f.addDeletedAlong(&all[i], list)
+		}
 	}
-	rank := func(h hypothesis) int { return slices.Index([]bool{h.isBlamed, true}, true) }
+	rank := func(h hypothesis) int {
+		return slices.Index([]bool{h.isBlamed && !h.isGuess, !h.isGuess, h.isBlamed, true}, true)
+	}
 	slices.SortStableFunc(all, func(a, b hypothesis) int { return rank(a) - rank(b) })
 	return all
 }
 
-// candidates returns the changes that can have broken the link, and only the last deletion of an object. An edit that was
-// made again keeps its first ID, because the rollback of a trial looks like that: it restores the field's owner.
+// candidates returns the changes that can have broken the link, without the creations and deletions before an object's last deletion.
+// An edit that was made again keeps its first ID, because the rollback of a trial looks like that: it restores the field's owner.
 func (f *finder) candidates(list []changes.Change) (all []changes.Change) {
 	deleted := map[worklist.Need]bool{}
 	for _, c := range list {
 		id := c.Object.ID()
-		isEarlierDeletion := c.Action == changes.Deleted && deleted[id]
-		if deleted[id] = deleted[id] || c.Action == changes.Deleted; isEarlierDeletion || !f.canBreak(c) {
+		isOutdated := c.Action != changes.Changed && deleted[id]
+		if deleted[id] = deleted[id] || c.Action == changes.Deleted; isOutdated || !f.canBreak(c) {
 			continue
 		}
 		if i := slices.IndexFunc(all, func(later changes.Change) bool { return isSameEdit(later, c) }); i >= 0 {
@@ -109,26 +122,30 @@ func isSameEdit(a, b changes.Change) bool {
 	return isShown && a.Object.ID() == b.Object.ID() && reflect.DeepEqual(a.Fields, b.Fields)
 }
 
-// isSensitive reports whether a change may have tightened admission control or replaced a credential.
+// isSensitive reports whether a change may have tightened a security control or replaced a credential.
 func (f *finder) isSensitive(c changes.Change) bool {
+	if f.bystanders[c.Object.ID()] {
+		return !isSafeGuess(c)
+	}
 	if c.Action == changes.Deleted {
 		return c.Object.Is("/Secret") && c.Object.Version != "" && len(f.list(c.Object)) > 0
 	}
 	return c.Object.IsAdmission() || c.Object.Is("/Secret", "/Namespace")
 }
 
-// canBreak reports whether a change can have broken the link. The creation of a dependency cannot, and neither can
-// its labels and annotations, a restart, or a change with which the link has worked.
+// canBreak reports whether a change can have broken the link. A creation cannot, and neither can annotations,
+// labels other than a Node's, a restart, or a change with which the link has worked.
 func (d *dependencies) canBreak(c changes.Change) bool {
 	_, isNeeded := d.users[c.Object.ID()]
 	switch {
-	case !isNeeded || c.IsBySalvor() || d.hasWorkedWith(c):
+	case !isNeeded || c.IsBySalvor() || d.hasWorkedWith(c), d.bystanders[c.Object.ID()] && !c.Unknown.IsZero():
 		return false
 	case d.rejects[c.Object.ID()]:
 		return c.Action == changes.Changed || c.Action == changes.Created && !c.Object.HoldsData()
 	case c.Action == changes.Changed && c.Unknown.IsZero():
 		return !d.onlyMissing && slices.ContainsFunc(c.Fields, func(f changes.Field) bool {
-			return !strings.HasPrefix(f.Path, "metadata.") && !strings.HasSuffix(f.Path, "kubectl.kubernetes.io/restartedAt")
+			placesPods := c.Object.Is("/Node") && strings.HasPrefix(f.Path, "metadata.labels")
+			return placesPods || !strings.HasPrefix(f.Path, "metadata.") && !strings.HasSuffix(f.Path, "kubectl.kubernetes.io/restartedAt")
 		})
 	}
 	return c.Action == changes.Deleted || c.Action == changes.Changed && !d.onlyMissing

@@ -2,8 +2,11 @@ package suspects
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/google/go-cmp/cmp"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -60,7 +63,8 @@ func TestOnlyAWorkloadsOwnRecentEventCounts(t *testing.T) {
 		{"coredns-autoscaler-5d78c9869d", time.Minute, false},
 	} {
 		event := recreate.Object{Body: fields{"involvedObject": fields{"kind": "ReplicaSet", "name": c.replicaSet}, "lastTimestamp": ago(c.age)}}
-		if got := isCurrentEventOf(event, worklist.Ref{Kind: "Deployment", Name: "coredns"}, now); got != c.want {
+		w, isCurrent := rejectedWorkload(event, now)
+		if got := isCurrent && w.Is("apps/Deployment") && w.Name == "coredns"; got != c.want {
 			t.Errorf("the event of %s, %s ago, counts: %v, want %v", c.replicaSet, c.age, got, c.want)
 		}
 	}
@@ -123,5 +127,82 @@ func TestUndoWithAShortIDCountsAsTried(t *testing.T) {
 		if got := q.hasTried(h); got != want {
 			t.Errorf("%s was tried: %v, want %v", id, got, want)
 		}
+	}
+}
+
+func TestChangesNearAWorkloadAreGuesses(t *testing.T) {
+	dns := worklist.Ref{Group: "apps", Kind: "Deployment", Namespace: "kube-system", Name: "coredns"}
+	change := func(action changes.Action, group, kind, namespace, name string, field changes.Field) changes.Change {
+		return changes.Change{ID: name, At: now, Action: action, Fields: []changes.Field{field}, Object: worklist.Ref{Group: group, Kind: kind, Namespace: namespace, Name: name}}
+	}
+	spec := changes.Field{Path: "spec"}
+	proven := change(changes.Changed, "apps", "DaemonSet", dns.Namespace, "proven", spec)
+	proven.At = now.Add(-2 * time.Hour)
+	list := []changes.Change{
+		change(changes.Changed, "", "Node", "", "tainted-1", changes.Field{Path: "spec.taints"}),
+		change(changes.Changed, "", "Node", "", "tainted-2", changes.Field{Path: "spec.taints"}),
+		change(changes.Changed, "", "Node", "", "labeled", changes.Field{Path: "metadata.labels.zone"}),
+		change(changes.Changed, "", "Node", "", "annotated", changes.Field{Path: "metadata.annotations.owner"}),
+		change(changes.Changed, "", "Node", "", "released", changes.Field{Path: "spec.taints[0]", Old: "effect: NoExecute"}),
+		change(changes.Changed, "apps", "DaemonSet", dns.Namespace, "dns-cache", spec),
+		change(changes.Deleted, "apps", "DaemonSet", dns.Namespace, "old-network", spec),
+		change(changes.Changed, "constraints.gatekeeper.sh", "K8sPSPPrivilegedContainer", "", "constraint", spec),
+		change(changes.Changed, "", "PersistentVolume", "", "volume", spec),
+		change(changes.Changed, "apps", "Deployment", "shop", "application", spec),
+		change(changes.Created, "", "ConfigMap", dns.Namespace, "created", spec),
+		change(changes.Changed, dns.Group, dns.Kind, dns.Namespace, dns.Name, spec),
+		proven,
+	}
+	for scheduled, want := range map[string][]string{
+		"True":  {"coredns", "dns-cache", "old-network by hand", "constraint by hand"},
+		"False": {"coredns", "tainted-1 tainted-2", "labeled", "released by hand", "dns-cache", "old-network by hand", "constraint by hand"},
+	} {
+		labels := fields{"app": "dns"}
+		f := finder{users: map[worklist.Need][]worklist.Ref{dns.ID(): nil}, workloads: []worklist.Ref{dns}, worked: now.Add(-time.Hour)}
+		f.list = func(r worklist.Ref) []recreate.Object { // it has the fields of both the workload and its pod
+			return []recreate.Object{{Ref: r, Body: fields{"metadata": fields{"labels": labels}, "spec": fields{"selector": fields{"matchLabels": labels}},
+				"status": fields{"conditions": []any{fields{"type": "PodScheduled", "status": scheduled}}}}}}
+		}
+		f.addBystanders(list)
+		var got []string
+		for _, h := range f.hypotheses(list, false) {
+			var words []string
+			for _, c := range h.changes {
+				words = append(words, c.ID)
+			}
+			if h.needsPerson {
+				words = append(words, "by hand")
+			}
+			got = append(got, strings.Join(words, " "))
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("PodScheduled is %s: hypotheses (-want +got):\n%s", scheduled, diff)
+		}
+	}
+}
+
+func TestGuessesComeLastAndAfterARestart(t *testing.T) {
+	undoOf := func(id string, isGuess bool) hypothesis {
+		return hypothesis{changes: []changes.Change{{ID: id, Object: worklist.Ref{Kind: "Service", Name: "s"}}}, isGuess: isGuess,
+			workloads: []worklist.Ref{{Kind: "DaemonSet", Name: "proxy"}}}
+	}
+	all := []hypothesis{undoOf("first-change", false), undoOf("other-change", false), undoOf("first-guess", true), undoOf("other-guess", true), undoOf("third-guess", true)}
+	q := Question{Link: chain.Link{Name: cluster.LinkServices}}
+	for next := q.trials(all); len(next) > 0; next = q.trials(all) {
+		q.Facts.Config.Inquiry.Tried = append(q.Facts.Config.Inquiry.Tried, next[0].text().String())
+	}
+	want := []string{"undo the change first-change to Service s", "undo the change other-change to Service s", "undo 2 changes, the last of them first-change to Service s",
+		"restart DaemonSet proxy", "undo the change first-guess to Service s", "undo the change other-guess to Service s"}
+	if diff := cmp.Diff(want, q.Facts.Config.Inquiry.Tried); diff != "" {
+		t.Errorf("trials (-want +got):\n%s", diff)
+	}
+}
+
+func TestAQuotaThatIsGoneIsNoSuspect(t *testing.T) {
+	quota := worklist.Ref{Kind: "ResourceQuota", Name: "few"}
+	f := finder{users: map[worklist.Need][]worklist.Ref{quota.ID(): nil}, rejects: map[worklist.Need]bool{quota.ID(): true}}
+	list := []changes.Change{{Action: changes.Deleted, Object: quota}, {Action: changes.Created, Object: quota}}
+	if gone, exists := f.candidates(list), f.candidates(list[1:]); len(gone) != 0 || len(exists) != 1 {
+		t.Errorf("got %d suspects after its deletion and %d before, want 0 and 1", len(gone), len(exists))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/changes"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
 )
 
@@ -43,33 +44,35 @@ func later(a, b time.Time) time.Time {
 // hasWorkedWith reports whether a change takes effect without a restart, and the link has worked since.
 func (d *dependencies) hasWorkedWith(c changes.Change) bool {
 	removesBackend := c.Action == changes.Deleted && d.backends[c.Object.ID()]
-	isImmediate := removesBackend || c.Object.Is("/Service", apiServiceKind)
+	isImmediate := removesBackend || c.Object.Is("/Service", apiServiceKind) || d.bystanders[c.Object.ID()] && !c.Object.Is("/Node")
 	return isImmediate && d.worked.Sub(c.At) > effectTime
 }
 
 // isLikely reports whether a hypothesis is worth an undo. Without an error that points at it, no pod must have worked
 // with it. Otherwise the restart that follows the undo could cure the link, and a good change would stay undone.
-// An error outweighs such a pod, because a Service proxy is ready whether or not it works.
+// An error about a dependency outweighs such a pod, because a Service proxy is ready whether or not it works.
 func (f *finder) isLikely(h hypothesis, worksElsewhere bool, now time.Time) bool {
 	readyBefore := later(now.Add(-provenAfter), f.worked.Add(-rolloutTime))
-	return h.isBlamed || !worksElsewhere && !slices.ContainsFunc(h.workloads, func(w worklist.Ref) bool {
+	return h.isBlamed && !h.isGuess || !worksElsewhere && !slices.ContainsFunc(h.workloads, func(w worklist.Ref) bool {
 		return f.hasReadyPod(w, h.changes[0].At, readyBefore)
 	})
 }
 
 // hasReadyPod reports whether a pod of a workload was started after one time, and has been ready since before another.
 func (f *finder) hasReadyPod(workload worklist.Ref, startedAfter, readyBefore time.Time) bool {
-	if !startedAfter.Before(readyBefore) {
-		return false
-	}
+	return startedAfter.Before(readyBefore) && slices.ContainsFunc(f.podsOf(workload), func(pod recreate.Object) bool {
+		ready := edit.Get(pod.Body, "status", "conditions", "type=Ready")
+		return timeOf(pod.Body, "status", "startTime").After(startedAfter) && edit.Text(ready, "status") == "True" && timeOf(ready, "lastTransitionTime").Before(readyBefore)
+	})
+}
+
+func (f *finder) podsOf(workload worklist.Ref) (pods []recreate.Object) {
 	for _, w := range f.list(workload) {
 		for _, pod := range f.list(collection("", "Pod", w.Namespace)) {
-			ready := edit.Get(pod.Body, "status", "conditions", "type=Ready")
-			if hasLabels(pod.Body, edit.Map(w.Body, "spec", "selector", "matchLabels")) && timeOf(pod.Body, "status", "startTime").After(startedAfter) &&
-				edit.Text(ready, "status") == "True" && timeOf(ready, "lastTransitionTime").Before(readyBefore) {
-				return true
+			if hasLabels(pod.Body, edit.Map(w.Body, "spec", "selector", "matchLabels")) {
+				pods = append(pods, pod)
 			}
 		}
 	}
-	return false
+	return pods
 }

@@ -79,8 +79,8 @@ func (q Question) search(ctx context.Context, fleet *rpc.Fleet, api *rpc.Host, f
 		return Result{}, f.err
 	}
 	var chosen hypothesis
-	if slices.ContainsFunc(likely, func(h hypothesis) bool { return h.isBlamed && h.needsPerson }) { // guessing is pointless
-		likely = slices.DeleteFunc(likely, func(h hypothesis) bool { return !h.isBlamed })
+	if slices.ContainsFunc(likely, func(h hypothesis) bool { return h.isBlamed && h.needsPerson && !h.isGuess }) { // guessing is pointless
+		likely = slices.DeleteFunc(likely, func(h hypothesis) bool { return !h.isBlamed || h.isGuess })
 	}
 	if q.MayUndo {
 		safe := slices.DeleteFunc(slices.Clone(likely), func(h hypothesis) bool { return h.needsPerson })
@@ -94,45 +94,30 @@ func (q Question) search(ctx context.Context, fleet *rpc.Fleet, api *rpc.Host, f
 		chosen, r.ByHand = likely[i], likely[i].byHand()
 	}
 	shown := slices.Clone(chosen.changes)
-	for _, h := range all {
+	isIdle := func(h hypothesis) bool { return h.isGuess && !f.isLikely(h, worksElsewhere, time.Now()) }
+	for _, h := range slices.DeleteFunc(all, isIdle) {
 		shown = append(shown, slices.DeleteFunc(slices.Clone(h.changes), chosen.has)...)
 	}
 	for _, c := range shown[:min(len(shown), maxShown)] {
 		r.Changes = append(r.Changes, c.Outline())
 	}
 	lacksContent := slices.ContainsFunc(shown, func(c changes.Change) bool { return !c.Unknown.IsZero() })
-	r.mayLackSome = q.MayUndo && (lacksContent || q.Thorough && r.Undo.IsZero() && len(r.ByHand) == 0 && len(l.Gaps(time.Now())) > 0)
+	r.mayLackSome = q.MayUndo && (lacksContent || q.Thorough && (chosen.isGuess || r.Undo.IsZero() && len(r.ByHand) == 0) && len(l.Gaps(time.Now())) > 0)
 	return r, nil
 }
 
 const (
-	// maxSingles is how many hypotheses are tried by themselves.
-	maxSingles = 3
+	// maxSingles is how many changes to dependencies are tried by themselves, and maxGuesses how many to bystanders.
+	maxSingles, maxGuesses = 4, 2
 	// maxDryRuns limits the hypotheses that are examined.
 	maxDryRuns = 10
 	// togetherWithin is how close in time the changes are that may have broken a link together.
 	togetherWithin = time.Hour
 )
 
-// firstToTry returns the first hypothesis that has not been tried, and whose undo would change something. The last
-// resort is the undo of those that have failed by themselves, all at once.
+// firstToTry returns the first hypothesis that has not been tried, and whose undo would change something.
 func (q Question) firstToTry(ctx context.Context, fleet *rpc.Fleet, list []changes.Change, all []hypothesis) (hypothesis, undo.Preview, error) {
-	if h, isDue := q.plainRestart(all); isDue {
-		if p, helps, err := q.dryRun(ctx, fleet, list, h); helps || err != nil {
-			return h, p, err
-		}
-	}
-	var failed []hypothesis
-	for _, h := range all[:min(len(all), maxDryRuns)] {
-		if q.hasTried(h) {
-			failed = append(failed, h)
-		} else if len(failed) < maxSingles {
-			if p, helps, err := q.dryRun(ctx, fleet, list, h); helps || err != nil {
-				return h, p, err
-			}
-		}
-	}
-	if h := together(failed); len(h.changes) > 0 && !q.hasTried(h) {
+	for _, h := range q.trials(all[:min(len(all), maxDryRuns)]) {
 		if p, helps, err := q.dryRun(ctx, fleet, list, h); helps || err != nil {
 			return h, p, err
 		}
@@ -140,15 +125,35 @@ func (q Question) firstToTry(ctx context.Context, fleet *rpc.Fleet, list []chang
 	return hypothesis{}, undo.Preview{}, nil
 }
 
-// plainRestart returns the restart that would come with the first undo, if no error says that it is not enough.
-// That is only worth it for a link whose trials take seconds.
-func (q Question) plainRestart(all []hypothesis) (h hypothesis, isDue bool) {
-	hasPods := slices.ContainsFunc(q.Facts.Hosts, func(h cluster.HostFacts) bool { return h.Node.Objects.Value.Workloads.Value.HasAddOn(q.Link.Name) })
-	if len(all) == 0 || all[0].isBlamed || len(all[0].workloads) == 0 || !hasPods || !q.Link.Name.RecoversQuickly() {
-		return h, false
+// trials returns what is left to try, in order: each change to a dependency, those that have failed all at once, and
+// the guesses. A plain restart comes first, so that the restart which follows an undo is not taken for its effect. It is
+// skipped if an error says that it is not enough, or if it takes long and the change is a likely cause.
+func (q Question) trials(all []hypothesis) (next []hypothesis) {
+	addRestart := func(h hypothesis) {
+		if len(h.workloads) > 0 && !q.hasTried(h) {
+			next = append(next, hypothesis{workloads: h.workloads, isGuess: h.isGuess})
+		}
 	}
-	h.workloads = all[0].workloads
-	return h, !q.hasTried(h) && !q.hasTried(all[0])
+	addSingles := func(singles []hypothesis, limit int) (failed []hypothesis) {
+		if failed = slices.DeleteFunc(slices.Clone(singles), func(h hypothesis) bool { return !q.hasTried(h) }); len(failed) < limit {
+			next = append(next, singles...)
+		}
+		return failed
+	}
+	split := slices.IndexFunc(append(slices.Clip(all), hypothesis{isGuess: true}), func(h hypothesis) bool { return h.isGuess })
+	likely, guesses := all[:split], all[split:]
+	hasPods := slices.ContainsFunc(q.Facts.Hosts, func(h cluster.HostFacts) bool { return h.Node.Objects.Value.Workloads.Value.HasAddOn(q.Link.Name) })
+	if len(likely) > 0 && !likely[0].isBlamed && hasPods && q.Link.Name.RecoversQuickly() {
+		addRestart(likely[0])
+	}
+	if h := together(addSingles(likely, maxSingles)); len(h.changes) > 0 {
+		next = append(next, h)
+	}
+	if len(guesses) > 0 {
+		addRestart(guesses[0])
+		addSingles(guesses, maxGuesses)
+	}
+	return slices.DeleteFunc(next, q.hasTried)
 }
 
 // Tried returns the entries of cluster.Inquiry.Tried for repairs that have not helped. An undo is the last step
@@ -172,7 +177,7 @@ func (q Question) hasTried(h hypothesis) bool {
 	return slices.Contains(tried, text) || slices.ContainsFunc(h.changes, withShortID)
 }
 
-// dryRun reports whether the undo of a hypothesis would write any of its objects.
+// dryRun reports whether the undo of a hypothesis would write any of its objects, and destroy no data.
 func (q Question) dryRun(ctx context.Context, fleet *rpc.Fleet, list []changes.Change, h hypothesis) (undo.Preview, bool, error) {
 	r := undo.Request{History: list, Chosen: map[string]bool{}, Overwrite: true, Restart: true, OnlyRestart: len(h.changes) == 0, AlsoStale: h.workloads, Case: q.Case}
 	for _, c := range h.changes {
@@ -185,7 +190,8 @@ func (q Question) dryRun(ctx context.Context, fleet *rpc.Fleet, list []changes.C
 		return len(h.changes) == 0 || slices.ContainsFunc(h.changes, func(c changes.Change) bool { return c.Object.ID() == o.Object.ID() })
 	}
 	p.Skipped = slices.DeleteFunc(p.Skipped, func(o undo.Outcome) bool { return !isOwn(o) }) // a restart only saves time
-	return p, slices.ContainsFunc(p.Objects, isOwn), err
+	destroys := slices.ContainsFunc(p.Objects, func(o undo.Outcome) bool { return !o.Destroys.IsZero() })
+	return p, slices.ContainsFunc(p.Objects, isOwn) && !destroys, err
 }
 
 // together returns the hypotheses from about the time of the first one, as one.

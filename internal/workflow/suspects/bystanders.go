@@ -1,0 +1,53 @@
+package suspects
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/repair/changes"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/repair/recreate/worklist"
+)
+
+// A bystander is a changed object to which no reference leads from the link, such as a Node with a new taint.
+// It may still be the cause, so its undo is a guess that comes after the dependencies.
+
+// addBystanders adds the changed objects that can affect the link's workloads.
+func (f *finder) addBystanders(list []changes.Change) {
+	f.bystanders = map[worklist.Need]bool{}
+	for _, c := range list {
+		if _, isDependency := f.users[c.Object.ID()]; !isDependency && f.canAffectWorkloads(c.Object) {
+			f.bystanders[c.Object.ID()] = true
+			f.add(c.Object.ID(), f.workloads...)
+		}
+	}
+}
+
+// canAffectWorkloads reports whether an object is in a workload's namespace or in none. A Node counts only
+// while a workload finds no place for its pods.
+func (f *finder) canAffectWorkloads(r worklist.Ref) bool {
+	if r.Is("/Node") {
+		return slices.ContainsFunc(f.workloads, f.isUnplaced)
+	}
+	return !r.HoldsData() && slices.ContainsFunc(f.workloads, func(w worklist.Ref) bool { return r.Namespace == "" || r.Namespace == w.Namespace })
+}
+
+// isUnplaced reports whether a workload has a pod that cannot be scheduled, or is a DaemonSet that fits no node.
+func (f *finder) isUnplaced(workload worklist.Ref) bool {
+	fitsNoNode := func(w recreate.Object) bool {
+		return w.Kind == "DaemonSet" && fmt.Sprint(edit.Get(w.Body, "status", "desiredNumberScheduled")) == "0"
+	}
+	return slices.ContainsFunc(f.list(workload), fitsNoNode) || slices.ContainsFunc(f.podsOf(workload), func(pod recreate.Object) bool {
+		return edit.Text(pod.Body, "status", "conditions", "type=PodScheduled", "status") == "False"
+	})
+}
+
+// isSafeGuess reports whether the undo of a change to a bystander can be tried and taken back without a trace. Any other
+// kind of object may be a security control or a credential, or have an operator that acts on it.
+func isSafeGuess(c changes.Change) bool {
+	evicts := slices.ContainsFunc(c.Fields, func(f changes.Field) bool { return strings.Contains(f.Old, "NoExecute") })
+	isSafeKind := c.Object.Is("/Node", "/Service", "apps/DaemonSet", "apps/Deployment") || c.Object.Group == "flowcontrol.apiserver.k8s.io"
+	return c.Action == changes.Changed && isSafeKind && !evicts
+}
