@@ -237,6 +237,6 @@ func (b *bench) damagePlacement(r *rand.Rand) damage {
 	})
 	b.kubectl("--namespace " + addOnNamespace + " " + commands[0])
 	return damage{what: "kubectl " + commands[0], restart: b.restartAddOns, putBack: func() {
-		_, _ = b.tryKubectl("", strings.Fields(commands[1])...)                                                                        // Salvor may have done a part of it
+		_, _ = b.tryKubectl("", strings.Fields(commands[1])...) // Salvor may have done a part of it
 	}}
 }
