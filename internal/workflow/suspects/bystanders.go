@@ -51,3 +51,8 @@ func isSafeGuess(c changes.Change) bool {
 	isSafeKind := c.Object.Is("/Node", "/Service", "apps/DaemonSet", "apps/Deployment") || c.Object.Group == "flowcontrol.apiserver.k8s.io"
 	return c.Action == changes.Changed && isSafeKind && !evicts
 }
+
+// closesNode reports whether a change may be why a pod cannot be scheduled, as a taint or a cordon is. That is no mere guess.
+func closesNode(c changes.Change) bool {
+	return c.Object.Is("/Node") && isSafeGuess(c) && slices.ContainsFunc(c.Fields, func(f changes.Field) bool { return strings.HasPrefix(f.Path, "spec.") })
+}

@@ -72,7 +72,7 @@ func (f *finder) hypotheses(list []changes.Change, asOne bool) (all []hypothesis
 	index := map[group]int{}
 	for _, c := range f.candidates(list) {
 		id := c.Object.ID()
-		key := group{cmp.Or(c.Command, c.ID), f.bystanders[id]}
+		key := group{cmp.Or(c.Command, c.ID), f.bystanders[id] && !closesNode(c)}
 		if asOne {
 			key.command = ""
 		} else if c.Object.Is("/Node") && len(c.Fields) > 0 { // kubectl edits the nodes one by one
@@ -83,7 +83,7 @@ func (f *finder) hypotheses(list []changes.Change, asOne bool) (all []hypothesis
 		}
 		h := &all[index[key]]
 		h.changes, h.workloads = append(h.changes, c), append(h.workloads, f.users[id]...)
-		h.isBlamed = h.isBlamed || f.rejects[id] || f.isInErrors(c)
+		h.isBlamed = h.isBlamed || f.rejects[id] || closesNode(c) || f.isInErrors(c)
 		h.needsPerson = h.needsPerson || f.isSensitive(c)
 	}
 	for i := range all {
@@ -99,13 +99,17 @@ func (f *finder) hypotheses(list []changes.Change, asOne bool) (all []hypothesis
 }
 
 // candidates returns the changes that can have broken the link, without the creations and deletions before an object's last deletion.
-// An edit that was made again keeps its first ID, because the rollback of a trial looks like that: it restores the field's owner.
+// An edit that was taken back is left out too, such as that of a failed trial.
+// One that was made again keeps its first ID, because the rollback of a trial looks like that: it restores the field's owner.
 func (f *finder) candidates(list []changes.Change) (all []changes.Change) {
 	deleted := map[worklist.Need]bool{}
 	for _, c := range list {
 		id := c.Object.ID()
 		isOutdated := c.Action != changes.Changed && deleted[id]
 		if deleted[id] = deleted[id] || c.Action == changes.Deleted; isOutdated || !f.canBreak(c) {
+			continue
+		}
+		if slices.ContainsFunc(all, func(later changes.Change) bool { return takesBack(later, c) }) {
 			continue
 		}
 		if i := slices.IndexFunc(all, func(later changes.Change) bool { return isSameEdit(later, c) }); i >= 0 {
@@ -120,6 +124,13 @@ func (f *finder) candidates(list []changes.Change) (all []changes.Change) {
 func isSameEdit(a, b changes.Change) bool {
 	isShown := len(a.Fields) > 0 && !slices.ContainsFunc(a.Fields, func(f changes.Field) bool { return f.Secret })
 	return isShown && a.Object.ID() == b.Object.ID() && reflect.DeepEqual(a.Fields, b.Fields)
+}
+
+// takesBack reports whether an edit has set the values that an earlier one had replaced.
+func takesBack(later, earlier changes.Change) bool {
+	return len(later.Fields) > 0 && later.Object.ID() == earlier.Object.ID() && slices.EqualFunc(later.Fields, earlier.Fields, func(a, b changes.Field) bool {
+		return a.Path == b.Path && a.Old != a.New && a.New == b.Old && a.Old == b.New && !a.Secret
+	})
 }
 
 // isSensitive reports whether a change may have tightened a security control or replaced a credential.

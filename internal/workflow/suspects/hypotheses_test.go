@@ -88,8 +88,10 @@ func TestARepeatedEditKeepsItsFirstIDAndItsLastTime(t *testing.T) {
 		Fields: []changes.Field{{Path: "data.Corefile", Old: "forward", New: "proxy"}}}
 	again := first
 	again.ID, again.At = "again", now
+	trial := first
+	trial.ID, trial.Fields = "trial", []changes.Field{{Path: "data.Corefile", Old: "proxy", New: "forward"}}
 	f := finder{dependencies: dependencies{users: map[worklist.Need][]worklist.Ref{first.Object.ID(): nil}}}
-	if got := f.candidates([]changes.Change{again, first}); len(got) != 1 || got[0].ID != first.ID || !got[0].At.Equal(now) {
+	if got := f.candidates([]changes.Change{again, trial, first}); len(got) != 1 || got[0].ID != first.ID || !got[0].At.Equal(now) {
 		t.Errorf("got %+v, want the first change with the time of the second", got)
 	}
 }
@@ -155,7 +157,7 @@ func TestChangesNearAWorkloadAreGuesses(t *testing.T) {
 	}
 	for scheduled, want := range map[string][]string{
 		"True":  {"coredns", "dns-cache", "old-network by hand", "constraint by hand"},
-		"False": {"coredns", "tainted-1 tainted-2", "labeled", "released by hand", "dns-cache", "old-network by hand", "constraint by hand"},
+		"False": {"tainted-1 tainted-2", "coredns", "labeled", "released by hand", "dns-cache", "old-network by hand", "constraint by hand"},
 	} {
 		labels := fields{"app": "dns"}
 		f := finder{users: map[worklist.Need][]worklist.Ref{dns.ID(): nil}, workloads: []worklist.Ref{dns}, worked: now.Add(-time.Hour)}

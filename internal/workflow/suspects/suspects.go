@@ -109,7 +109,7 @@ func (q Question) search(ctx context.Context, fleet *rpc.Fleet, api *rpc.Host, f
 const (
 	// maxSingles is how many changes to dependencies are tried by themselves, and maxGuesses how many to bystanders.
 	maxSingles, maxGuesses = 4, 2
-	// maxDryRuns limits the hypotheses that are examined.
+	// maxDryRuns limits the hypotheses of each kind that are examined.
 	maxDryRuns = 10
 	// togetherWithin is how close in time the changes are that may have broken a link together.
 	togetherWithin = time.Hour
@@ -117,7 +117,7 @@ const (
 
 // firstToTry returns the first hypothesis that has not been tried, and whose undo would change something.
 func (q Question) firstToTry(ctx context.Context, fleet *rpc.Fleet, list []changes.Change, all []hypothesis) (hypothesis, undo.Preview, error) {
-	for _, h := range q.trials(all[:min(len(all), maxDryRuns)]) {
+	for _, h := range q.trials(all) {
 		if p, helps, err := q.dryRun(ctx, fleet, list, h); helps || err != nil {
 			return h, p, err
 		}
@@ -136,7 +136,7 @@ func (q Question) trials(all []hypothesis) (next []hypothesis) {
 	}
 	addSingles := func(singles []hypothesis, limit int) (failed []hypothesis) {
 		if failed = slices.DeleteFunc(slices.Clone(singles), func(h hypothesis) bool { return !q.hasTried(h) }); len(failed) < limit {
-			next = append(next, singles...)
+			next = append(next, singles[:min(len(singles), maxDryRuns)]...)
 		}
 		return failed
 	}
