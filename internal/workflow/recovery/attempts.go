@@ -18,7 +18,7 @@ import (
 
 // maxPlans limits the plans of one recovery, in case each repair seems to uncover a new cause. It exceeds the
 // trials of package suspects, because a failed trial is taken back by the attempt after it.
-const maxPlans = 10
+const maxPlans = 12
 
 // Attempt is one diagnosis, and how far the plan for it got.
 type Attempt struct {

@@ -45,11 +45,22 @@ func (f *finder) isUnplaced(workload worklist.Ref) bool {
 }
 
 // isSafeGuess reports whether the undo of a change to a bystander can be tried and taken back without a trace. Any other
-// kind of object may be a security control or a credential, or have an operator that acts on it.
+// field may be a security control or a credential, or have an operator that acts on it.
 func isSafeGuess(c changes.Change) bool {
-	evicts := slices.ContainsFunc(c.Fields, func(f changes.Field) bool { return strings.Contains(f.Old, "NoExecute") })
-	isSafeKind := c.Object.Is("/Node", "/Service", "apps/DaemonSet", "apps/Deployment") || c.Object.Group == "flowcontrol.apiserver.k8s.io"
-	return c.Action == changes.Changed && isSafeKind && !evicts
+	isSafe := func(f changes.Field) bool {
+		isBelow := func(paths ...string) bool {
+			return slices.ContainsFunc(paths, func(path string) bool { return strings.HasPrefix(f.Path, path) })
+		}
+		switch {
+		case f.Secret:
+			return false
+		case c.Object.Is("/Node"): // the undo must not taint or cordon it
+			return isBelow("metadata.labels") || isBelow("spec.taints", "spec.unschedulable") && f.Old == "" && f.New != ""
+		}
+		return isBelow("spec.replicas", "spec.selector", "spec.template.spec.nodeSelector", "spec.template.spec.affinity") || strings.HasSuffix(f.Path, "].image")
+	}
+	isSafeKind := c.Object.Is("/Node", "/Service", "apps/DaemonSet", "apps/Deployment")
+	return c.Action == changes.Changed && isSafeKind && !slices.ContainsFunc(c.Fields, func(f changes.Field) bool { return !isSafe(f) })
 }
 
 // closesNode reports whether a change may be why a pod cannot be scheduled, as a taint or a cordon is. That is no mere guess.

@@ -169,7 +169,11 @@ func (f *finder) addDNS(facts cluster.Facts) {
 			f.addService(namespace, name)
 		}
 		if len(w.DNSPods.Value) > 0 { // the proxy may still send the queries to earlier pods
-			f.addDaemons(cluster.LinkServices)
+			for _, o := range f.list(collection("apps", "DaemonSet", "")) {
+				if workloads.LinkOf(o.PodSpec()) == cluster.LinkServices {
+					f.addWorkload(o.Ref)
+				}
+			}
 		}
 		for _, s := range f.formerOf(collection("", "Service", "")) {
 			if w.DNS.Address != "" && edit.Text(s.Body, "spec", "clusterIP") == w.DNS.Address {

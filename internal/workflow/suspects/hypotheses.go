@@ -2,6 +2,7 @@ package suspects
 
 import (
 	"cmp"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -46,7 +47,12 @@ func (h hypothesis) byHand() (ids []string) {
 // rollback of their undo deletes the objects again.
 func (h hypothesis) text() i18n.Text {
 	if len(h.changes) == 0 {
-		return i18n.Textf("restart %s", h.workloads[0].String())
+		var names []string
+		for _, w := range h.workloads {
+			names = append(names, w.String())
+		}
+		slices.Sort(names)
+		return i18n.Textf("restart %s", strings.Join(slices.Compact(names), ", "))
 	}
 	if !slices.ContainsFunc(h.changes, func(c changes.Change) bool { return c.Action != changes.Deleted }) {
 		first := slices.MinFunc(h.changes, func(a, b changes.Change) int { return cmp.Compare(a.Object.String(), b.Object.String()) })
@@ -76,7 +82,7 @@ func (f *finder) hypotheses(list []changes.Change, asOne bool) (all []hypothesis
 		if asOne {
 			key.command = ""
 		} else if c.Object.Is("/Node") && len(c.Fields) > 0 { // kubectl edits the nodes one by one
-			key.command = c.Fields[0].Path
+			key.command = fmt.Sprint(c.Fields[0].Path, c.Fields[0].New == "", c.At.Truncate(10*time.Minute))
 		}
 		if _, seen := index[key]; !seen {
 			index[key], all = len(all), append(all, hypothesis{isGuess: key.isGuess})

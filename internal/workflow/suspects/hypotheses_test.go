@@ -137,15 +137,16 @@ func TestChangesNearAWorkloadAreGuesses(t *testing.T) {
 	change := func(action changes.Action, group, kind, namespace, name string, field changes.Field) changes.Change {
 		return changes.Change{ID: name, At: now, Action: action, Fields: []changes.Field{field}, Object: worklist.Ref{Group: group, Kind: kind, Namespace: namespace, Name: name}}
 	}
-	spec := changes.Field{Path: "spec"}
+	spec, taint := changes.Field{Path: "spec.replicas"}, changes.Field{Path: "spec.taints[a]", New: "effect: NoSchedule"}
 	proven := change(changes.Changed, "apps", "DaemonSet", dns.Namespace, "proven", spec)
 	proven.At = now.Add(-2 * time.Hour)
 	list := []changes.Change{
-		change(changes.Changed, "", "Node", "", "tainted-1", changes.Field{Path: "spec.taints"}),
-		change(changes.Changed, "", "Node", "", "tainted-2", changes.Field{Path: "spec.taints"}),
+		change(changes.Changed, "", "Node", "", "tainted-1", taint),
+		change(changes.Changed, "", "Node", "", "tainted-2", taint),
 		change(changes.Changed, "", "Node", "", "labeled", changes.Field{Path: "metadata.labels.zone"}),
 		change(changes.Changed, "", "Node", "", "annotated", changes.Field{Path: "metadata.annotations.owner"}),
-		change(changes.Changed, "", "Node", "", "released", changes.Field{Path: "spec.taints[0]", Old: "effect: NoExecute"}),
+		change(changes.Changed, "", "Node", "", "released", changes.Field{Path: taint.Path, Old: taint.New}),
+		change(changes.Changed, "apps", "DaemonSet", dns.Namespace, "hardened", changes.Field{Path: "spec.template.spec.hostPID"}),
 		change(changes.Changed, "apps", "DaemonSet", dns.Namespace, "dns-cache", spec),
 		change(changes.Deleted, "apps", "DaemonSet", dns.Namespace, "old-network", spec),
 		change(changes.Changed, "constraints.gatekeeper.sh", "K8sPSPPrivilegedContainer", "", "constraint", spec),
@@ -156,8 +157,8 @@ func TestChangesNearAWorkloadAreGuesses(t *testing.T) {
 		proven,
 	}
 	for scheduled, want := range map[string][]string{
-		"True":  {"coredns", "dns-cache", "old-network by hand", "constraint by hand"},
-		"False": {"tainted-1 tainted-2", "coredns", "labeled", "released by hand", "dns-cache", "old-network by hand", "constraint by hand"},
+		"True":  {"coredns", "hardened by hand", "dns-cache", "old-network by hand", "constraint by hand"},
+		"False": {"tainted-1 tainted-2", "coredns", "labeled", "released by hand", "hardened by hand", "dns-cache", "old-network by hand", "constraint by hand"},
 	} {
 		labels := fields{"app": "dns"}
 		f := finder{users: map[worklist.Need][]worklist.Ref{dns.ID(): nil}, workloads: []worklist.Ref{dns}, worked: now.Add(-time.Hour)}

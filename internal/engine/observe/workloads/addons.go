@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/logscan"
 )
@@ -94,10 +95,14 @@ func rejectedOn(nodes []string, s appsv1.DaemonSet, pods []corev1.Pod, events []
 		return nil
 	}
 	last := slices.MaxFunc(events, func(a, b corev1.Event) int { return a.LastTimestamp.Compare(b.LastTimestamp.Time) })
+	why := string(redact.Secrets([]byte(last.Message))) // a webhook may quote the pod
 	for _, node := range nodes {
 		if !slices.ContainsFunc(pods, func(p corev1.Pod) bool { return p.Spec.NodeName == node || p.Spec.NodeName == "" }) {
-			all = append(all, cluster.AddOnPod{Link: linkOf(s.Spec.Template.Spec), Pod: s.Namespace + "/" + s.Name, Node: node, Failure: failedCreate, Error: last.Message})
+			all = append(all, cluster.AddOnPod{Link: linkOf(s.Spec.Template.Spec), Pod: s.Namespace + "/" + s.Name, Node: node, Failure: failedCreate, Error: why})
 		}
+	}
+	if missing := s.Status.DesiredNumberScheduled - s.Status.CurrentNumberScheduled; len(all) > int(missing) {
+		return nil // it is not meant for all of these nodes
 	}
 	return all
 }

@@ -85,7 +85,7 @@ func TestANodeLocalDNSCacheIsNoServiceProxy(t *testing.T) {
 }
 
 func TestAMissingDaemonFailsOnlyWithARecentRejection(t *testing.T) {
-	now, set := time.Now(), appsv1.DaemonSet{UID: "proxy"}
+	now, set := time.Now(), appsv1.DaemonSet{UID: "proxy", Status: appsv1.DaemonSetStatus{DesiredNumberScheduled: 2, CurrentNumberScheduled: 1}}
 	rejection := corev1.Event{InvolvedObject: corev1.ObjectReference{UID: set.UID}, LastTimestamp: metav1.NewTime(now)}
 	old, foreign := rejection, rejection
 	old.LastTimestamp, foreign.InvolvedObject.UID = metav1.NewTime(now.Add(-time.Hour)), "other"
@@ -94,10 +94,11 @@ func TestAMissingDaemonFailsOnlyWithARecentRejection(t *testing.T) {
 		podOn string
 		want  []string
 	}{
-		"rejected":             {rejection, "a", []string{"b"}},
-		"a pod is on its way":  {rejection, "", nil},
-		"rejected an hour ago": {old, "a", nil},
-		"another is rejected":  {foreign, "a", nil},
+		"rejected":              {rejection, "a", []string{"b"}},
+		"a pod is on its way":   {rejection, "", nil},
+		"it is for other nodes": {rejection, "c", nil},
+		"rejected an hour ago":  {old, "a", nil},
+		"another is rejected":   {foreign, "a", nil},
 	} {
 		var got []string
 		for _, p := range rejectedOn([]string{"a", "b"}, set, []corev1.Pod{{Spec: corev1.PodSpec{NodeName: c.podOn}}}, []corev1.Event{c.event}, now) {
