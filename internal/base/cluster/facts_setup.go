@@ -26,6 +26,9 @@ const (
 	LinkDiscovery   LinkName = "discovery"
 )
 
+// DNSPodsStarted is no link. In SetupFacts.Worked, it has the Workloads.DNSPodsSince with which DNS last worked.
+const DNSPodsStarted LinkName = "dns-pods-started"
+
 // Links returns all links in order.
 func Links() []LinkName {
 	return []LinkName{LinkHost, LinkRuntime, LinkKubelet, LinkEtcd, LinkAPIServer, LinkEndpoint, LinkControllers,
@@ -46,7 +49,7 @@ type SetupFacts struct {
 	Programs []Program `json:"programs"`
 	// Recorded is when the agent last updated the last known good state. It is unknown if there is none.
 	Recorded Known[time.Time] `json:"recorded"`
-	// Worked is when the agent last saw each link work.
+	// Worked is when the agent last saw each link work. "dns-pods-started" is when the pods of DNS had been started then.
 	Worked map[LinkName]time.Time `json:"worked,omitempty"`
 	// Changes lists the differences from that state, newest first.
 	Changes []SetupChange `json:"changes,omitempty"`
@@ -102,6 +105,8 @@ type Program struct {
 	NeedsReload bool `json:"needsReload,omitempty"`
 	// Problem is a defect in its definition, such as an invalid manifest.
 	Problem i18n.Text `json:"problem,omitzero"`
+	// Distrusted is true if the problem is a certificate that no client accepts.
+	Distrusted bool `json:"distrusted,omitempty"`
 	// Errors are its last distinct errors, the most telling first. They are read only if it may be at fault.
 	Errors []string `json:"errors,omitempty"`
 	// Fatal is true if it exited with the first of Errors.
@@ -117,6 +122,8 @@ func (p Program) Running() bool { return !p.Since.IsZero() }
 
 // SetupChange is the difference between two versions of a file or a host setting.
 type SetupChange struct {
+	// ID names the change to a file for `salvor undo`. Only `salvor cluster changes` sets it.
+	ID string `json:"id,omitempty"`
 	// Name is the path of a file, or a setting such as "swap".
 	Name string `json:"name"`
 	// Kind is "created", "deleted" or "changed".
@@ -162,6 +169,8 @@ type Trouble struct {
 	ReplacedCAs []string `json:"replacedCAs,omitempty"`
 	// DNS is the address of the DNS Service, if that works and the one that the kubelet hands out does not.
 	DNS string `json:"dns,omitempty"`
+	// Undo lists the files whose changes the operator has asked to undo. The link may then be working.
+	Undo []string `json:"undo,omitempty"`
 	// Tried has the summaries of the remedies that did not help.
 	Tried []string `json:"tried,omitempty"`
 }

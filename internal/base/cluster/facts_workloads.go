@@ -43,6 +43,8 @@ type Workloads struct {
 	OtherPods []NodeRequest `json:"otherPods,omitempty"`
 	// DNSPods has a connection to some of that Service's ready endpoints. Only an administrator can list them.
 	DNSPods Known[[]NodeRequest] `json:"dnsPods,omitzero"`
+	// DNSPodsSince is when the oldest of that Service's ready pods was started.
+	DNSPodsSince time.Time `json:"dnsPodsSince,omitzero"`
 }
 
 // HasAddOn reports whether a pod of a link is among AddOns.
@@ -103,4 +105,6 @@ type Inquiry struct {
 	Images []string `json:"images,omitempty"`
 	// Tried has the Remedy.Summary of each repair that did not help.
 	Tried []string `json:"tried,omitempty"`
+	// Undo has for each host the files whose changes the operator wants to undo.
+	Undo map[string][]string `json:"undo,omitempty"`
 }

@@ -83,8 +83,8 @@ func (s changeSelection) matches(r worklist.Ref) bool {
 	return isSelected && (s.namespace == "" || r.Home() == s.namespace || isNamedInCluster)
 }
 
-func (s *changeSelection) connect(ctx context.Context, sess *session.Session) (*rpc.Fleet, error) {
-	cfg, err := s.observe.Load(ctx, sess, flags.ForDiagnosis)
+func (s *changeSelection) connect(ctx context.Context, sess *session.Session, purpose flags.Purpose) (*rpc.Fleet, error) {
+	cfg, err := s.observe.Load(ctx, sess, purpose)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func runChanges(ctx context.Context, sess *session.Session, s *changeSelection) 
 	}
 	q.OnlyShown = true
 	defer debug.SetGCPercent(debug.SetGCPercent(listGCPercent))
-	fleet, err := s.connect(ctx, sess)
+	fleet, err := s.connect(ctx, sess, flags.ForDiagnosis)
 	if err != nil {
 		return err
 	}
@@ -146,7 +146,7 @@ func runChanges(ctx context.Context, sess *session.Session, s *changeSelection) 
 		facts = gather.ObserveWithIdentity(ctx, sess.Workflow(), fleet).Facts
 	}
 	for _, h := range facts.Hosts {
-		all.Hosts = append(all.Hosts, HostChanges{h.Name, h.LastKnownGood(), h.Node.Setup.Value.AllChanges()})
+		all.Hosts = append(all.Hosts, HostChanges{h.Name, h.LastKnownGood(), changesWithIDs(h)})
 		if facts.Config.IsControlPlane(h.Name) && !h.LastKnownGood().OK {
 			incomplete = workflow.ErrUnobserved
 		}

@@ -42,7 +42,7 @@ func showChanges(ui *console.UI, all ChangeList, facts cluster.Facts, undoFlags 
 	rows := changeRows(ui, all.Changes)
 	for _, h := range all.Hosts {
 		for _, c := range h.Changes {
-			r := changeRow{id: "-", by: "?", what: changes.Action(c.Kind).Text(h.Host + ":" + c.Name).In(ui.Language()), at: c.At, lines: ui.Style().FileDiff(c)}
+			r := changeRow{id: cmp.Or(c.ID, "-"), by: "?", what: changes.Action(c.Kind).Text(h.Host + ":" + c.Name).In(ui.Language()), at: c.At, lines: ui.Style().FileDiff(c)}
 			position := slices.IndexFunc(rows, func(other changeRow) bool { return other.at.Before(r.at) })
 			if position < 0 {
 				position = len(rows)
@@ -52,13 +52,14 @@ func showChanges(ui *console.UI, all ChangeList, facts cluster.Facts, undoFlags 
 	}
 	writeChangeRows(ui, ui.Out, rows)
 	showCoverage(ui, all.List)
-	if err := report.HostChanges(ui.Out, facts, ui.Style()); err != nil || len(all.Changes) == 0 {
+	hasIDs := slices.ContainsFunc(rows, func(r changeRow) bool { return r.id != "-" })
+	if err := report.HostChanges(ui.Out, facts, ui.Style()); err != nil || !hasIDs {
 		return cmp.Or(err, ui.WriteError())
 	}
-	if all.Sources[0].Kind == history.Rewind {
+	if len(all.Sources) > 0 && all.Sources[0].Kind == history.Rewind {
 		return ui.Linef("To apply changes again: salvor undo%s ID [ID …]", undoFlags)
 	}
-	return ui.Linef("To undo changes to objects: salvor undo%s ID [ID …]", undoFlags)
+	return ui.Linef("To undo changes: salvor undo%s ID [ID …]", undoFlags)
 }
 
 func writeChangeRows(ui *console.UI, out io.Writer, rows []changeRow) {

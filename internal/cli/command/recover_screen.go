@@ -30,6 +30,8 @@ type recoveryScreen struct {
 	prepare func(name string, planned cluster.Config) error
 	// unshown is the diagnosis until it is printed. Its form depends on whether a plan follows it.
 	unshown *workflow.Observation
+	// approvedTrials describes the trials that the last answer has covered.
+	approvedTrials []string
 }
 
 // Begin implements recovery.Operator.
@@ -46,7 +48,8 @@ func (s *recoveryScreen) Begin(fleet *rpc.Fleet) workflow.Case {
 func (s *recoveryScreen) Diagnosed(seen workflow.Observation) { s.unshown = &seen }
 
 func (s *recoveryScreen) approve(ctx context.Context, p plan.Plan) (string, error) {
-	if seen := s.unshown; seen != nil {
+	seen := s.unshown
+	if seen != nil {
 		seen.Diagnosis = seen.Diagnosis.WithPlan()
 	}
 	write := report.Situation
@@ -56,7 +59,7 @@ func (s *recoveryScreen) approve(ctx context.Context, p plan.Plan) (string, erro
 	if err := s.showDiagnosis(write); err != nil {
 		return "", err
 	}
-	return caserun.Approver(s.sess.UI, caserun.TextOut(s.sess.UI), s.approval)(ctx, p)
+	return s.approvePlan(ctx, p, seen)
 }
 
 // Resume implements recovery.Operator.
@@ -88,7 +91,9 @@ func (s *recoveryScreen) NotEnough(a recovery.Attempt) {
 // Undo implements recovery.Operator.
 func (s *recoveryScreen) Undo(ctx context.Context, a recovery.Attempt) error {
 	s.sess.UI.Noticef("The error is the same as before, so that repair is undone before another is tried.")
-	return rollBackQuietly(ctx, s.sess, a.CaseDir.Dir, s.approval)
+	approval := s.approval
+	approval.Yes = approval.Yes || s.coversTrial(a.Diagnosis)
+	return rollBackQuietly(ctx, s.sess, a.CaseDir.Dir, approval)
 }
 
 // Finish implements recovery.Operator.

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -27,7 +28,7 @@ import (
 // undoOptions holds the flags and arguments of `salvor undo`.
 type undoOptions struct {
 	changeSelection
-	ids                          []string
+	ids, fileIDs                 []string
 	conflict                     string
 	allowDelete, restart, dryRun bool
 	wait                         time.Duration
@@ -39,16 +40,19 @@ func Undo(sess *session.Session) *cobra.Command {
 	var o undoOptions
 	c := &cobra.Command{
 		Use:   "undo [ID … | KIND/NAME …]",
-		Short: "Undo changes to Kubernetes objects",
+		Short: "Undo changes to Kubernetes objects or to the nodes' files",
 		Long: `Undo the changes or groups with these IDs from "salvor cluster changes", or all changes
 to some objects or in a namespace since a time. Only the fields of those changes are
 reverted, so later edits of other fields stay. Deleted objects are recreated. A created
 object is deleted only if you name the ID of its creation, or add --allow-delete.
 
-The plan comes from a server-side dry run. It is shown for approval and saved as a case,
-so "salvor case resume" and "salvor case rollback" work on it. The exit code is 13 if
-the affected workloads do not become ready.`,
+A file returns to its last known good state, and the programs that read it are restarted.
+
+The plan for objects comes from a server-side dry run. It is shown for approval and saved
+as a case, so "salvor case resume" and "salvor case rollback" work on it. The exit code
+is 13 if the affected workloads or programs do not become ready.`,
 		Example: `  salvor undo 3f9a1c2e5b70 77b0d415c9e2
+  salvor undo file-5be1c07a
   salvor undo deploy/web -n shop --since 15:04
   salvor undo -n shop --since 10m
   salvor undo --rewind CASE`,
@@ -81,6 +85,8 @@ func (o *undoOptions) parse(args []string) error {
 	const hint = "`salvor cluster changes` lists the changes with their IDs"
 	for _, arg := range args {
 		switch {
+		case strings.HasPrefix(arg, fileIDPrefix) && !strings.Contains(arg, "/"):
+			o.fileIDs = append(o.fileIDs, arg)
 		case changes.IsID(arg):
 			o.ids = append(o.ids, arg)
 		case strings.Contains(arg, "/"):
@@ -90,11 +96,13 @@ func (o *undoOptions) parse(args []string) error {
 		}
 	}
 	switch {
+	case len(o.fileIDs) > 0 && (len(o.fileIDs) < len(args) || o.rewind != "" || o.namespace != ""):
+		return exit.Usagef("undo the changes to files and those to objects with separate commands")
 	case len(args) == 0 && o.rewind == "" && o.namespace == "":
 		return i18n.WithHint(exit.Usagef("no changes specified"), hint)
 	case len(o.ids) > 0 && (len(o.objects) > 0 || o.namespace != ""):
 		return exit.Usagef("IDs cannot be combined with KIND/NAME or -n")
-	case len(o.ids) == 0 && o.since == "" && o.rewind == "":
+	case len(o.ids)+len(o.fileIDs) == 0 && o.since == "" && o.rewind == "":
 		return i18n.WithHint(exit.Usagef("KIND/NAME and -n need --since TIME"), hint)
 	case !slices.Contains([]recreate.Conflict{"", recreate.Skip, recreate.Replace}, recreate.Conflict(o.conflict)):
 		return exit.Usagef("invalid --conflict %s: use skip or replace", o.conflict)
@@ -186,7 +194,10 @@ func (o *undoOptions) chooseAll(l history.List, chosen map[string]bool) error {
 }
 
 func runUndo(ctx context.Context, sess *session.Session, o *undoOptions) error {
-	fleet, err := o.connect(ctx, sess)
+	if len(o.fileIDs) > 0 {
+		return undoFiles(ctx, sess, o)
+	}
+	fleet, err := o.connect(ctx, sess, flags.ForDiagnosis)
 	if err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ func (a *agentWork) recordLastGood(ctx context.Context, seen workflow.Observatio
 		return
 	}
 	host := setup.Host{Config: a.cfg, Name: h.Name}
-	if err := host.NoteWorking(seen.Diagnosis.Chain[own].Working(), h.Reached.Value.Clock); err != nil {
+	if err := host.NoteWorking(seen.Diagnosis.Chain[own].Working(), h.Reached.Value.Clock, h.Node.Objects.Value.Workloads.Value.DNSPodsSince); err != nil {
 		a.w.Progress.Log.Warn("cannot record the last known good state: %v", err)
 	}
 	if !seen.Diagnosis.Chain[own].ControlPlane().Works() {

@@ -95,8 +95,9 @@ func failedObservations(v view.Cluster, findings []rules.Finding) []i18n.Text {
 		}
 	}
 	for _, h := range v.Facts.Hosts {
-		explainedByLostFiles := len(h.ResetFiles()) > 0 || hasLostFiles(v, h.Name, findings)
-		if h.Reached.OK && h.ClientProblem != "" && !explainedByLostFiles {
+		isDistrusted := slices.ContainsFunc(v.Members, func(m view.Member) bool { return m.Distrusted && m.Config.Host == h.Name })
+		isExplained := len(h.ResetFiles()) > 0 || hasLostFiles(v, h.Name, findings) || isDistrusted
+		if h.Reached.OK && h.ClientProblem != "" && !isExplained {
 			out = append(out, unknownClient(h.ClientReason, h.Name, h.ExplainClientProblem()))
 		}
 	}

@@ -26,6 +26,8 @@ type Outage struct {
 	Repair []i18n.Text `json:"repair,omitempty"`
 	// Undoes is true if the repair undoes changes to objects in the API.
 	Undoes bool `json:"undoes,omitempty"`
+	// Requested is true if the operator has asked to undo changes to the host's files, whether or not the link works.
+	Requested bool `json:"requested,omitempty"`
 	// Manual says what a person has to do or decide on the host.
 	Manual []i18n.Text `json:"manual,omitempty"`
 	// Command is the shell command in Manual, if there is one.
@@ -57,6 +59,8 @@ func (d Diagnosis) Name() i18n.Text {
 		return i18n.Textf("quorum lost, and the disks are behind")
 	case len(d.Outages) == 0:
 		return i18n.Text{}
+	case d.Outages[0].Requested:
+		return i18n.Textf("a change is to be undone")
 	case chain.NoneWorks(d.Chain, cluster.LinkAPIServer):
 		return i18n.Textf("the API server is down")
 	case chain.NoneWorks(d.Chain, cluster.LinkEndpoint):
@@ -88,8 +92,11 @@ func (d Diagnosis) Problem() string {
 
 // outages returns the broken links, unless etcd's data is the problem, or step does all that they need.
 func outages(v view.Cluster, d Diagnosis, step Step) []Outage {
-	if !onlySetupIsBroken(v, d) {
+	if !onlySetupIsBroken(v, d) && d.Scenario != Healthy {
 		return nil
+	}
+	if asked := requestedUndos(v); len(asked) > 0 || d.Scenario == Healthy {
+		return asked
 	}
 	all := brokenLinks(v)
 	hasRepair := func(o Outage) bool { return len(o.Repair) > 0 }
@@ -110,6 +117,19 @@ func outages(v view.Cluster, d Diagnosis, step Step) []Outage {
 	return nil
 }
 
+// requestedUndos returns an outage for each host that has changes which the operator wants to undo.
+func requestedUndos(v view.Cluster) (all []Outage) {
+	for _, h := range v.Facts.Hosts {
+		if t := h.Node.Setup.Value.Remedy.Trouble; len(t.Undo) > 0 {
+			why := i18n.Textf("the change to %s is to be undone", strings.Join(t.Undo, ", "))
+			o := outageOf(v.Facts, h.Name, chain.Link{Name: t.Link, Program: t.Suspects[0].Name, Why: why})
+			o.Requested = true
+			all = append(all, o)
+		}
+	}
+	return inOrderOfRepair(v, all)
+}
+
 // brokenLinks returns the first broken link of each node at which a program is at fault, in the order of their repair.
 func brokenLinks(v view.Cluster) (all []Outage) {
 	for _, n := range v.Chain {
@@ -123,7 +143,11 @@ func brokenLinks(v view.Cluster) (all []Outage) {
 	if slices.ContainsFunc(all, func(o Outage) bool { return !isShared(o) && len(o.Repair) > 0 }) {
 		all = slices.DeleteFunc(all, isShared)
 	}
-	// A member that is down comes back before one that serves is restarted.
+	return inOrderOfRepair(v, all)
+}
+
+// inOrderOfRepair sorts outages so that a member that is down comes back before one that serves is restarted.
+func inOrderOfRepair(v view.Cluster, all []Outage) []Outage {
 	rank := func(o Outage) int {
 		return len(slices.DeleteFunc(v.InState(cluster.StateServing), func(m view.Member) bool { return m.Config.Host != o.Host }))
 	}
@@ -265,7 +289,7 @@ func proposedOutage(f cluster.Facts, host string, l chain.Link) Outage {
 	case len(o.Repair) == 0 && l.Unforwarded && tool != "":
 		o.Command, o.Manual = tool+" -P FORWARD ACCEPT", []i18n.Text{i18n.Textf(
 			"The policy of the FORWARD chain is DROP, as Docker and some firewalls set it. Accept the pods' packets on every node, also in the rules that are loaded at boot.")}
-	case len(o.Repair) > 0, l.Name.IsForPods():
+	case len(o.Repair) > 0, l.Name.IsForPods(), len(h.Node.Setup.Value.Remedy.Trouble.Undo) > 0:
 	case l.Name != cluster.LinkEndpoint:
 		return withImages(f, h, o)
 	case l.Obstacle.Advice.IsZero():

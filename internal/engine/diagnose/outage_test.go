@@ -57,3 +57,37 @@ func TestRepairForPodsDoesNotWaitForAnUnknownCause(t *testing.T) {
 		t.Errorf("got %+v, want the outage of hm2", got)
 	}
 }
+
+func TestARequestedUndoIsARepairUnlessDataIsLost(t *testing.T) {
+	for name, c := range map[string]struct {
+		world *stories.World
+		want  bool
+	}{
+		"healthy":             {stories.HealthyControlPlane().WithPrograms(), true},
+		"another node fails":  {stories.HealthyControlPlane().WithPrograms().BadManifest("m2"), true},
+		"a member lacks data": {stories.HealthyControlPlane().WithPrograms().Gone("m3"), false},
+	} {
+		r := stories.HealthyControlPlane().WithPrograms().BadManifest("m1").Node("m1").Setup.Value.Remedy
+		r.Trouble.Undo = []string{r.Edits[0].Change.Name}
+		c.world.Node("m1").Setup.Value.Remedy = r
+		repairs := diagnose.Diagnose(c.world.Facts).Repairs()
+		if got := len(repairs) == 1 && repairs[0].Requested; got != c.want {
+			t.Errorf("%s: got the repairs %+v, want only the requested one: %t", name, repairs, c.want)
+		}
+	}
+}
+
+func TestMembersThatNoClientTrustsAreRepaired(t *testing.T) {
+	for distrusted, want := range map[bool]int{true: 3, false: 0} {
+		w := stories.HealthyControlPlane().WithPrograms().BadManifest("m1", "m2", "m3")
+		for i, name := range []string{"m1", "m2", "m3"} {
+			w.Facts.Hosts[i].ClientProblem = "the client's CA did not issue the server certificate"
+			w.Member(name).Live = cluster.Unknown[cluster.LiveMember]("bad certificate")
+			s := &w.Node(name).Setup.Value
+			s.Remedy.Trouble.Link, s.Programs[2].Problem, s.Programs[2].Distrusted = cluster.LinkEtcd, i18n.Verbatim("server.crt has changed"), distrusted
+		}
+		if d := diagnose.Diagnose(w.Facts); len(d.Repairs()) != want {
+			t.Errorf("distrusted is %t: got %s and %d repairs, want %d", distrusted, d.Scenario, len(d.Repairs()), want)
+		}
+	}
+}

@@ -15,6 +15,8 @@ func (t builder) isIncident() bool {
 		return d != nil
 	case p.Undoes != "" || p.TakesOver():
 		return false
+	case len(d.Outages) > 0 && d.Outages[0].Requested:
+		return d.Scenario != diagnose.Healthy
 	}
 	return p.Task.IsIncident() || canEndOutage(p.Task) && ShowsOutage(*d)
 }

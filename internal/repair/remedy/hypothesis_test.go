@@ -145,3 +145,19 @@ func TestLeftoverNetworkConfigurationIsNamed(t *testing.T) {
 		t.Errorf("got %q and the steps %v, want only a command for a person", r.ManualCommand, r.Steps)
 	}
 }
+
+func TestOnlyTheRequestedFileIsPutBack(t *testing.T) {
+	n := newNode(t)
+	n.protect()
+	n.edit(kubeletConfig, "maxPods: 110", "maxPods: 200")
+	n.write(runtimeConfig, n.read(runtimeConfig)+"oom_score = 1\n")
+	trouble := cluster.Trouble{Link: cluster.LinkRuntime, At: time.Now(), Suspects: n.Programs("containerd"), Undo: []string{kubeletConfig}}
+	if r := n.remedyFor(trouble); len(r.Edits) != 1 || r.Edits[0].Change.Name != kubeletConfig || !slices.Equal(r.Restart, []string{"kubelet"}) {
+		t.Errorf("got %q and the restarts %q, want only the kubelet's file and the kubelet", r.Summary(), r.Restart)
+	}
+	trouble.Undo = []string{"/etc/kubernetes/pki/apiserver.crt"}
+	n.writeCA(trouble.Undo[0], time.Now())
+	if r := n.remedyFor(trouble); len(r.Edits) > 0 || len(r.Manual) != 1 {
+		t.Errorf("a certificate: got %q and the advice %q, want only a refusal", r.Summary(), r.Manual)
+	}
+}

@@ -79,9 +79,13 @@ func propose(ctx context.Context, h setup.Host, t cluster.Trouble, data func(pre
 func (d draft) drafted(ctx context.Context, all []baseline, from hypothesis) *draft {
 	t := d.Trouble
 	mayStart := t.UnsafeStart.IsZero() || d.correctStart(all)
-	if mayStart && len(t.ReplacedCAs) > 0 && d.restorePKI() {
+	switch {
+	case !mayStart:
+	case len(t.Undo) > 0:
+		d.undoRequested(all)
+	case len(t.ReplacedCAs) > 0 && d.restorePKI():
 		d.startStopped() // the errors are those of the other PKI, so they explain nothing else
-	} else if mayStart {
+	default:
 		d.repair(ctx, all, from)
 	}
 	if err := d.checkPodStart(); err != nil && len(d.Steps) > 0 { // a duplicate of the manifest may have had to stay

@@ -90,6 +90,22 @@ func (d *draft) revert(p cluster.Program, changed []setup.Versions) {
 	}
 }
 
+// undoRequested puts back the files that the operator has named, and restarts every program that reads one.
+func (d *draft) undoRequested(all []baseline) {
+	for _, b := range all {
+		named := slices.DeleteFunc(slices.Clone(b.exact), func(v setup.Versions) bool { return !slices.Contains(d.Trouble.Undo, v.Now.Name) || v.Now.IsPEM() })
+		if d.revert(b.program, named); slices.ContainsFunc(named, func(v setup.Versions) bool { return d.edits(v.Now.Name) }) {
+			d.restart(b.program.Name)
+		}
+	}
+	d.keepOneCgroupDriver()
+	for _, name := range d.Trouble.Undo {
+		if !d.edits(name) && len(d.Manual) == 0 {
+			d.Manual = append(d.Manual, i18n.Textf("Salvor does not change %s: it is a certificate or a key, or its program has been upgraded since it last worked.", name))
+		}
+	}
+}
+
 // blameCorrected names the changes to the files that the remedy corrects instead of reverting them.
 func (d *draft) blameCorrected(b baseline) {
 	for _, v := range b.exact {

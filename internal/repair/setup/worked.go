@@ -27,14 +27,16 @@ func (h Host) LastWorked() map[cluster.LinkName]time.Time {
 	return all
 }
 
-// NoteWorking records that some links worked at a time.
-func (h Host) NoteWorking(links []cluster.LinkName, at time.Time) error {
+// NoteWorking records that some links worked at a time. If DNS is among them, it also records when its pods were started.
+func (h Host) NoteWorking(links []cluster.LinkName, at, dnsPodsSince time.Time) error {
 	all := h.LastWorked()
 	if all == nil {
 		all = map[cluster.LinkName]time.Time{}
 	}
 	for _, name := range links {
-		all[name] = at.UTC()
+		if all[name] = at.UTC(); name == cluster.LinkDNS && !dnsPodsSince.IsZero() {
+			all[cluster.DNSPodsStarted] = dnsPodsSince.UTC()
+		}
 	}
 	if err := durable.MakeDir(filepath.Dir(h.workedPath())); err != nil {
 		return err

@@ -15,7 +15,7 @@ func TestLastWorked(t *testing.T) {
 		if err := os.WriteFile(h.workedPath(), []byte(stored), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := h.NoteWorking([]cluster.LinkName{cluster.LinkServices}, now); err != nil {
+		if err := h.NoteWorking([]cluster.LinkName{cluster.LinkServices}, now, now); err != nil {
 			t.Fatal(err)
 		}
 		if got := h.LastWorked(); !got[cluster.LinkServices].Equal(now) || !got[cluster.LinkDNS].Equal(wantDNS) {

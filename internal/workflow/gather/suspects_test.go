@@ -176,8 +176,8 @@ func (a addOnWorld) triesOneHypothesisAtATime() {
 	var tried []string
 	for _, want := range []struct{ corefile, replicas string }{{"forward", "3"}, {"proxy", "1"}, {"forward", "1"}} {
 		d, p, ran := a.repair(withPods().DNSCrashes(), tried...)
-		if p.ID == "" || len(d.Outages[0].Changes) != 2 || !p.IsWorthUndoing() {
-			a.Fatalf("after %q: got the suspects %+v and the plan %q, want two and a plan that can be undone", tried, d.Outages[0].Changes, p.ID)
+		if all := d.Outages[0].Changes; p.ID == "" || len(all) != 3 || !strings.Contains(all[2].Name, "unrelated") || !p.IsWorthUndoing() {
+			a.Fatalf("after %q: got the suspects %+v and the plan %q, want two before the unrelated one, and a plan that can be undone", tried, all, p.ID)
 		}
 		a.want(corefilePath, "data file", want.corefile)
 		a.want(corednsPath, "spec replicas", want.replicas)
@@ -186,8 +186,8 @@ func (a addOnWorld) triesOneHypothesisAtATime() {
 		a.rollBack(ran)
 		tried = append(tried, suspects.Tried(d.Repairs())...)
 	}
-	if d, p, _ := a.repair(withPods().DNSCrashes(), tried...); p.ID != "" || d.Next != "salvor cluster changes" {
-		a.Errorf("after %q: got the plan %q and next %q, want no more plans", tried, p.ID, d.Next)
+	if d, p, _ := a.repair(withPods().DNSCrashes(), tried...); p.ID != "" || !strings.HasPrefix(d.Next, "salvor undo ") {
+		a.Errorf("after %q: got the plan %q and next %q, want only the command for the last suspect", tried, p.ID, d.Next)
 	}
 	a.send(http.MethodPatch, corednsPath, `{"spec":{"replicas":1}}`)
 	_, p, _ := a.repair(withPods().DNSCrashes())
@@ -201,9 +201,10 @@ func (a addOnWorld) triesOneHypothesisAtATime() {
 func (a addOnWorld) undoesTheProxysAddress() {
 	a.send(http.MethodPatch, systemCore+"configmaps/kube-proxy", `{"data":{"file":"server: https://10.77.0.99:6443\n"}}`)
 	d, _, _ := a.repair(dnsIsSilent().EachWorkloads(func(x *cluster.Workloads) { x.ServiceIP.Error = "i/o timeout" }))
-	if len(d.Outages[0].Changes) != 1 {
-		a.Errorf("got the suspects %+v, want only kube-proxy's ConfigMap", d.Outages[0].Changes)
+	if all := d.Outages[0].Changes; !strings.Contains(all[0].Name, "kube-proxy") {
+		a.Errorf("got the suspects %+v, want kube-proxy's ConfigMap first", all)
 	}
+	a.want(systemCore+"configmaps/unrelated", "data file", "proxy")
 	a.want(systemCore+"configmaps/kube-proxy", "data file", "10.77.0.11")
 	a.want(systemApps+"daemonsets/kube-proxy", restartedAtPath, "T")
 }
@@ -316,6 +317,13 @@ func (a addOnWorld) keepsWhatDNSHasWorkedWith() {
 		a.Errorf("got the suspects %+v, want only the role, which no pod has started with", d.Outages[0].Changes)
 	}
 	a.want(rbacAPI+"clusterroles/system:coredns", "rules", "services")
+
+	a.send(http.MethodPatch, corefilePath, `{"data":{"note":"harmless"}}`)
+	watched.Node("m2").Setup.Value.Worked[cluster.DNSPodsStarted] = time.Now().Add(time.Minute)
+	if d, _, _ := a.repair(watched); len(d.Outages[0].Changes) > 0 {
+		a.Errorf("got the suspects %+v, want none: pods have started with every change", d.Outages[0].Changes)
+	}
+	a.send(http.MethodPatch, corefilePath, `{"data":{"note":null}}`)
 }
 
 func (a addOnWorld) restartsBeforeItReverts() {

@@ -32,8 +32,8 @@ type dependencies struct {
 	// workloads provide the link, and bystanders are the other changed objects that can affect them.
 	workloads  []worklist.Ref
 	bystanders map[worklist.Need]bool
-	// worked is when the link is last known to have worked.
-	worked time.Time
+	// worked is when the link is last known to have worked, and podsStarted when its backends' pods had been started then.
+	worked, podsStarted time.Time
 	// onlyMissing is true if the link is broken because the objects do not exist.
 	onlyMissing bool
 	// errors are what the link and its pods report.
@@ -124,6 +124,7 @@ func (f *finder) addLink(q Question) {
 		f.addPermissions(worklist.Need{Kind: "User", Name: "system:kube-controller-manager"})
 		f.addPermissions(worklist.Need{Kind: "User", Name: "system:kube-scheduler"})
 	case name == cluster.LinkDNS:
+		f.podsStarted = q.lastNoted(cluster.DNSPodsStarted)
 		f.addDNS(q.Facts)
 	case name == cluster.LinkDiscovery:
 		f.addAggregatedAPIs(q.Facts)

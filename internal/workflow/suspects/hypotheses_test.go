@@ -191,12 +191,11 @@ func TestGuessesComeLastAndAfterARestart(t *testing.T) {
 	}
 	all := []hypothesis{undoOf("first-change", false), undoOf("other-change", false), undoOf("first-guess", true), undoOf("other-guess", true), undoOf("third-guess", true)}
 	q := Question{Link: chain.Link{Name: cluster.LinkServices}}
-	for next := q.trials(all); len(next) > 0; next = q.trials(all) {
-		q.Facts.Config.Inquiry.Tried = append(q.Facts.Config.Inquiry.Tried, next[0].text().String())
-	}
+	first := q.trials(all)[0]
+	got := i18n.Strings(append([]i18n.Text{first.text()}, q.trialsAfter(first, all)...))
 	want := []string{"undo the change first-change to Service s", "undo the change other-change to Service s", "undo 2 changes, the last of them first-change to Service s",
 		"restart DaemonSet proxy", "undo the change first-guess to Service s", "undo the change other-guess to Service s"}
-	if diff := cmp.Diff(want, q.Facts.Config.Inquiry.Tried); diff != "" {
+	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("trials (-want +got):\n%s", diff)
 	}
 }
@@ -207,5 +206,27 @@ func TestAQuotaThatIsGoneIsNoSuspect(t *testing.T) {
 	list := []changes.Change{{Action: changes.Deleted, Object: quota}, {Action: changes.Created, Object: quota}}
 	if gone, exists := f.candidates(list), f.candidates(list[1:]); len(gone) != 0 || len(exists) != 1 {
 		t.Errorf("got %d suspects after its deletion and %d before, want 0 and 1", len(gone), len(exists))
+	}
+}
+
+func TestPodsThatHaveWorkedProveWhatTheyRead(t *testing.T) {
+	dns, proxy := worklist.Ref{Kind: "Deployment", Name: "coredns"}, worklist.Ref{Kind: "DaemonSet", Name: "proxy"}
+	corefile, shared, quota := worklist.Ref{Kind: "ConfigMap", Name: "corefile"}, worklist.Ref{Kind: "ConfigMap", Name: "shared"}, worklist.Ref{Kind: "ResourceQuota"}
+	d := dependencies{podsStarted: now, backends: map[worklist.Need]bool{dns.ID(): true}, rejects: map[worklist.Need]bool{quota.ID(): true},
+		users: map[worklist.Need][]worklist.Ref{dns.ID(): nil, corefile.ID(): {dns}, shared.ID(): {dns, proxy}, quota.ID(): {dns}}}
+	for name, c := range map[string]struct {
+		object worklist.Ref
+		before time.Duration
+		want   bool
+	}{
+		"before the pods":        {corefile, time.Minute, true},
+		"at about the same time": {corefile, time.Second, false},
+		"the proxy reads it too": {shared, time.Minute, false},
+		"their own workload":     {dns, time.Minute, false},
+		"it rejects pods now":    {quota, time.Minute, false},
+	} {
+		if got := d.hasWorkedWith(changes.Change{Action: changes.Changed, Object: c.object, At: now.Add(-c.before)}); got != c.want {
+			t.Errorf("%s: proven = %t, want %t", name, got, c.want)
+		}
 	}
 }

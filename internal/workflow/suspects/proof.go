@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/changes"
@@ -22,13 +23,16 @@ const (
 
 // lastWorked returns when an agent last saw the link work on a node where it now fails, or the zero time. Other nodes
 // prove nothing, because a change can break a link for some nodes only.
-func (q Question) lastWorked() (at time.Time) {
+func (q Question) lastWorked() time.Time { return q.lastNoted(q.Link.Name) }
+
+// lastNoted returns the latest entry of a name among the notes of those agents.
+func (q Question) lastNoted(name cluster.LinkName) (at time.Time) {
 	fails := func(l chain.Link) bool {
 		return l.Name == q.Link.Name && (l.State == chain.Broken || l.State == chain.Blocked)
 	}
 	for _, n := range q.Chain {
 		if h, found := q.Facts.Host(n.Host); found && slices.ContainsFunc(n.Links, fails) {
-			at = later(at, h.Node.Setup.Value.Worked[q.Link.Name])
+			at = later(at, h.Node.Setup.Value.Worked[name])
 		}
 	}
 	return at
@@ -41,11 +45,16 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// hasWorkedWith reports whether a change takes effect without a restart, and the link has worked since.
+// hasWorkedWith reports whether the link has worked since a change took effect: at once, or when its pods were started.
 func (d *dependencies) hasWorkedWith(c changes.Change) bool {
-	removesBackend := c.Action == changes.Deleted && d.backends[c.Object.ID()]
-	isImmediate := removesBackend || c.Object.Is("/Service", apiServiceKind) || d.bystanders[c.Object.ID()] && !c.Object.Is("/Node")
-	return isImmediate && d.worked.Sub(c.At) > effectTime
+	id := c.Object.ID()
+	removesBackend := c.Action == changes.Deleted && d.backends[id]
+	if removesBackend || c.Object.Is("/Service", apiServiceKind) || d.bystanders[id] && !c.Object.Is("/Node") {
+		return d.worked.Sub(c.At) > effectTime
+	}
+	// A workload's own change has no users, and rightly so: a rollout that is stuck still starts pods of the earlier template.
+	isReadByBackends := len(d.users[id]) > 0 && !slices.ContainsFunc(d.users[id], func(w worklist.Ref) bool { return !d.backends[w.ID()] })
+	return isReadByBackends && !d.rejects[id] && !d.bystanders[id] && d.podsStarted.Sub(c.At) > effectTime
 }
 
 // isLikely reports whether a hypothesis is worth an undo. Without an error that points at it, no pod must have worked

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -82,14 +83,14 @@ func (q Question) search(ctx context.Context, fleet *rpc.Fleet, api *rpc.Host, f
 	if slices.ContainsFunc(likely, func(h hypothesis) bool { return h.isBlamed && h.needsPerson && !h.isGuess }) { // guessing is pointless
 		likely = slices.DeleteFunc(likely, func(h hypothesis) bool { return !h.isBlamed || h.isGuess })
 	}
+	safe := slices.DeleteFunc(slices.Clone(likely), func(h hypothesis) bool { return h.needsPerson })
 	if q.MayUndo {
-		safe := slices.DeleteFunc(slices.Clone(likely), func(h hypothesis) bool { return h.needsPerson })
 		if chosen, r.Preview, err = q.firstToTry(ctx, fleet, l.Changes, safe); err != nil {
 			return Result{}, err
 		}
 	}
 	if len(r.Preview.Objects) > 0 {
-		r.Undo = chosen.text()
+		r.Undo, r.Later = chosen.text(), q.trialsAfter(chosen, safe)
 	} else if i := slices.IndexFunc(likely, func(h hypothesis) bool { return len(h.byHand()) > 0 }); i >= 0 && q.MayUndo {
 		chosen, r.ByHand = likely[i], likely[i].byHand()
 	}
@@ -154,6 +155,19 @@ func (q Question) trials(all []hypothesis) (next []hypothesis) {
 		addSingles(guesses, maxGuesses)
 	}
 	return slices.DeleteFunc(next, q.hasTried)
+}
+
+// trialsAfter describes the trials that follow one, if each of them fails.
+func (q Question) trialsAfter(first hypothesis, all []hypothesis) (later []i18n.Text) {
+	tried, isReached := &q.Facts.Config.Inquiry.Tried, false
+	for next := q.trials(all); len(next) > 0; next = q.trials(all) {
+		text := next[0].text()
+		if *tried = append(slices.Clip(*tried), text.String()); isReached {
+			later = append(later, text)
+		}
+		isReached = isReached || text.String() == first.text().String()
+	}
+	return later
 }
 
 // Tried returns the entries of cluster.Inquiry.Tried for repairs that have not helped. An undo is the last step

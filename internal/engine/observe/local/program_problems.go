@@ -82,3 +82,20 @@ func (h localHost) registeredName(f cluster.HostFacts) string {
 }
 
 var registersNoNode = regexp.MustCompile(`registerNode"?: *false`)
+
+// foreignCertificate explains a member that neither Salvor nor the node's API server can use, if its certificate has
+// changed into one that its CA has not issued.
+func foreignCertificate(f cluster.HostFacts) i18n.Text {
+	if api := chain.APIResponse(chain.OwnAPIServer(f)); f.ClientProblem == "" || api != chain.Silent && api != chain.Unready {
+		return i18n.Text{}
+	}
+	for _, m := range f.Members {
+		for _, c := range m.Certificates {
+			isChange := func(change cluster.SetupChange) bool { return change.Name == c.Value.Source }
+			if !m.Live.OK && c.Value.Use == "server" && c.Value.Stranger && slices.ContainsFunc(f.Node.Setup.Value.Changes, isChange) {
+				return i18n.Textf("%s has changed, and is now signed by an unknown authority", c.Value.Source)
+			}
+		}
+	}
+	return i18n.Text{}
+}

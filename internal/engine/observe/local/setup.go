@@ -71,7 +71,15 @@ func (h localHost) investigate(ctx context.Context, f cluster.HostFacts) cluster
 		if p.Problem.IsZero() {
 			s.Programs[i].Problem = h.hiddenProblem(p, s.Programs, t)
 		}
+		if p.Link == cluster.LinkEtcd && s.Programs[i].Problem.IsZero() {
+			s.Programs[i].Problem = foreignCertificate(f)
+			s.Programs[i].Distrusted = !s.Programs[i].Problem.IsZero()
+		}
 		s.Programs[i] = h.withCrashes(ctx, s.Programs[i], f)
+	}
+	if asked, found := h.withRequestedUndo(ctx, t, s.Programs); found {
+		s.Remedy = h.remedyFor(ctx, asked, f.Members)
+		return *s
 	}
 	link, _ := chain.OfHost(h.cfg, f).Broken()
 	first := slices.IndexFunc(s.Programs, func(p cluster.Program) bool { return p.Name == link.Program })
@@ -97,17 +105,38 @@ func (h localHost) investigate(ctx context.Context, f cluster.HostFacts) cluster
 			t.Suspects = append(t.Suspects, s.Programs[i])
 		}
 	}
-	for _, m := range f.Members {
+	if !link.Obstacle.Firewall { // no file of the node's programs is at fault
+		s.Remedy = h.withStuckControllers(ctx, h.remedyFor(ctx, t, f.Members), s.Programs)
+	}
+	return *s
+}
+
+// remedyFor proposes nothing if a member has lost its data. That needs a recovery, and a repair could start an empty etcd.
+func (h localHost) remedyFor(ctx context.Context, t cluster.Trouble, members []cluster.MemberFacts) cluster.Remedy {
+	for _, m := range members {
 		if !m.Live.OK && !m.Disk.Value.Log.OK {
-			return *s // lost data needs a recovery, and a repair could start an empty etcd
+			return cluster.Remedy{}
 		}
 		_, _ = fmt.Sscanf(m.Disk.Value.DB.Value.ClusterVersion, "3.%d", &t.EtcdMinor) // it stays 0 if the db is unread
 	}
-	if !link.Obstacle.Firewall { // no file of the node's programs is at fault
-		s.Remedy, _ = remedy.Propose(ctx, h.setup(), t)
-		s.Remedy = h.withStuckControllers(ctx, s.Remedy, s.Programs)
+	r, _ := remedy.Propose(ctx, h.setup(), t)
+	return r
+}
+
+// withRequestedUndo adds the files whose changes the operator wants to undo, and the programs that read them. It reports
+// false if none of those files differs from the last known good state.
+func (h localHost) withRequestedUndo(ctx context.Context, t cluster.Trouble, programs []cluster.Program) (cluster.Trouble, bool) {
+	if t.Undo = h.cfg.Inquiry.Undo[h.host]; len(t.Undo) == 0 {
+		return t, false
 	}
-	return *s
+	record, _ := h.setup().Load() // without one, nothing has changed
+	t.Suspects = slices.DeleteFunc(slices.Clone(programs), func(p cluster.Program) bool {
+		return !slices.ContainsFunc(h.setup().Changed(ctx, record, p), func(v setup.Versions) bool { return slices.Contains(t.Undo, v.Now.Name) })
+	})
+	if len(t.Suspects) > 0 {
+		t.Link = t.Suspects[0].Link
+	}
+	return t, len(t.Suspects) > 0
 }
 
 // lostNodeName returns the name in the kubelet's certificate if the kubelet uses another, unless the API has only a Node

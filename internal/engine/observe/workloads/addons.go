@@ -135,6 +135,21 @@ func (n Node) suspects(ctx context.Context, w cluster.Workloads, own []corev1.Po
 	return all
 }
 
+// oldestReadyPod returns when the oldest ready pod of a Service was started, or the zero time.
+func (n Node) oldestReadyPod(ctx context.Context, s corev1.Service) (since time.Time) {
+	if len(s.Spec.Selector) == 0 {
+		return since
+	}
+	pods, _ := n.API.SelectedPods(ctx, s.Namespace, labels.FormatLabels(s.Spec.Selector)) // without them, no change is proven
+	for _, p := range pods {
+		isReady := slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue })
+		if started := p.Status.StartTime; isReady && started != nil && (since.IsZero() || started.Time.Before(since)) {
+			since = started.UTC()
+		}
+	}
+	return since
+}
+
 // explain describes the pods, with the last error that each has logged.
 func (n Node) explain(ctx context.Context, all []addOn) []cluster.AddOnPod {
 	limit := logTimeout

@@ -160,6 +160,7 @@ func (n Node) askDNS(ctx context.Context, s corev1.Service, w *cluster.Workloads
 	var wg sync.WaitGroup
 	if s.Name != "" && n.IsAdmin {
 		wg.Go(func() { w.DNSPods = cluster.From(n.connectToEndpoints(ctx, s)) })
+		wg.Go(func() { w.DNSPodsSince = n.oldestReadyPod(ctx, s) })
 	}
 	var atService cluster.NodeRequest
 	if s.Name != "" && server != "" && server != s.Spec.ClusterIP {

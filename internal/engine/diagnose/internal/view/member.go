@@ -22,6 +22,8 @@ type Member struct {
 	// badClientTLS is true if Salvor's own client certificate, key or CA on the member's host is
 	// unusable. A missing response then says nothing about the member.
 	badClientTLS bool
+	// Distrusted is true if its host has found that no client accepts its certificate. That explains a missing response.
+	Distrusted bool
 	// Separate is true for an embedded member that has become a cluster of one under the lineage's ID.
 	Separate bool
 	// Replaced is true if the data belongs to another Kubernetes cluster, whatever its cluster ID.
@@ -49,6 +51,7 @@ func newMember(f cluster.Facts, m cluster.Member) Member {
 			member.Facts = mf
 		}
 	}
+	member.Distrusted = slices.ContainsFunc(h.Node.Setup.Value.Programs, func(p cluster.Program) bool { return p.Distrusted })
 	return member
 }
 
@@ -143,7 +146,7 @@ func Unresponsive(m cluster.MemberFacts) bool {
 // mayServeUnobserved reports whether a member that gave no status may be serving anyway: it is
 // running, and Salvor could not query it or was rejected.
 func (m Member) mayServeUnobserved() bool {
-	return m.Facts.Process.OK && m.Facts.Process.Value.Running && !m.HasInvalidCert() && (m.badClientTLS || !Unresponsive(m.Facts))
+	return m.Facts.Process.OK && m.Facts.Process.Value.Running && !m.HasInvalidCert() && !m.Distrusted && (m.badClientTLS || !Unresponsive(m.Facts))
 }
 
 // HasInvalidCert reports whether a member's server or peer certificate is expired or not yet valid.
