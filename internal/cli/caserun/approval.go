@@ -27,8 +27,10 @@ const (
 type Approval struct {
 	Yes        bool
 	AcceptLoss string
-	keepPods   bool
-	restoreCA  bool
+	// InSeries is true if an earlier answer has covered the plan, provided that it loses nothing.
+	InSeries  bool
+	keepPods  bool
+	restoreCA bool
 }
 
 // AddKeepPods adds --keep-pods, for commands that can restore older data.
@@ -112,6 +114,9 @@ func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval
 			return "", refuseUntrusted(p.Untrusted())
 		}
 		accepted += ", an untrusted backup"
+	}
+	if approval.InSeries && p.Loss.None() && !p.RestoresCA() && p.Untrusted().IsZero() {
+		return "accepted at the terminal with a series of trials: " + accepted, nil
 	}
 	lacksCAFlag := p.RestoresCA() && !approval.restoreCA
 	if approval.acceptsLoss(p.Loss) && !lacksCAFlag {

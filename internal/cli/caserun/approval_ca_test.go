@@ -17,7 +17,7 @@ func TestEarlierCANeedsItsOwnConfirmation(t *testing.T) {
 		t.Fatal(err)
 	}
 	for flags, declined := range map[Approval]bool{
-		{Yes: true}: true, {AcceptLoss: "unknown"}: true, {restoreCA: true}: true, {Yes: true, restoreCA: true}: false,
+		{Yes: true}: true, {AcceptLoss: "unknown"}: true, {restoreCA: true}: true, {InSeries: true}: true, {Yes: true, restoreCA: true}: false,
 	} {
 		if _, err := approve(t.Context(), new(console.UI), p, flags); errors.Is(err, console.ErrDeclined) != declined {
 			t.Errorf("%+v: got %v, want it declined: %t", flags, err, declined)

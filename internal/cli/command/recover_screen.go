@@ -92,7 +92,7 @@ func (s *recoveryScreen) NotEnough(a recovery.Attempt) {
 func (s *recoveryScreen) Undo(ctx context.Context, a recovery.Attempt) error {
 	s.sess.UI.Noticef("The error is the same as before, so that repair is undone before another is tried.")
 	approval := s.approval
-	approval.Yes = approval.Yes || s.coversTrial(a.Diagnosis)
+	approval.InSeries = s.coversTrial(a.Diagnosis)
 	return rollBackQuietly(ctx, s.sess, a.CaseDir.Dir, approval)
 }
 

@@ -29,22 +29,24 @@ func (s *recoveryScreen) coversTrial(d diagnose.Diagnosis) bool {
 
 // approvePlan shows a plan and asks for its approval. At a terminal, one answer covers the trials that may follow it.
 func (s *recoveryScreen) approvePlan(ctx context.Context, p plan.Plan, seen *workflow.Observation) (string, error) {
-	ui := s.sess.UI
-	if seen == nil || !ui.Interactive() || s.approval.Preapproved() || jobs.PromptOf(ctx) != nil {
-		return caserun.Approver(ui, caserun.TextOut(ui), s.approval)(ctx, p)
+	ui, approval := s.sess.UI, s.approval
+	asksAtTerminal := seen != nil && ui.Interactive() && !approval.Preapproved() && jobs.PromptOf(ctx) == nil
+	if approval.InSeries = asksAtTerminal && s.coversTrial(seen.Diagnosis); asksAtTerminal && !approval.InSeries {
+		s.approvedTrials = s.showSeries(*seen) // a refusal ends the recovery
 	}
-	if s.coversTrial(seen.Diagnosis) {
-		_, err := caserun.Approver(ui, caserun.TextOut(ui), caserun.Approval{Yes: true})(ctx, p)
-		return "accepted at the terminal: a series of trials", err
+	return caserun.Approver(ui, caserun.TextOut(ui), approval)(ctx, p)
+}
+
+// showSeries lists the trial of a diagnosis and those that may follow it, if there are any, and returns them.
+func (s *recoveryScreen) showSeries(seen workflow.Observation) []string {
+	trial, isTrial := trialOf(seen.Diagnosis)
+	if !isTrial || len(seen.Facts.Suspects.Value.Later) == 0 {
+		return nil
 	}
-	var series []i18n.Text
-	if trial, isTrial := trialOf(seen.Diagnosis); isTrial && len(seen.Facts.Suspects.Value.Later) > 0 {
-		series = append([]i18n.Text{trial}, seen.Facts.Suspects.Value.Later...)
-		ui.Noticef("Your answer covers these trials. Salvor stops at the first that helps, and takes the others back:")
-		for i, t := range series {
-			ui.Noticef("  %d. %s", i+1, t)
-		}
+	series := append([]i18n.Text{trial}, seen.Facts.Suspects.Value.Later...)
+	s.sess.UI.Noticef("Your answer covers these trials. Salvor stops at the first that helps, and takes the others back:")
+	for i, t := range series {
+		s.sess.UI.Noticef("  %d. %s", i+1, t)
 	}
-	s.approvedTrials = i18n.Strings(series) // a refusal ends the recovery
-	return caserun.Approver(ui, caserun.TextOut(ui), s.approval)(ctx, p)
+	return i18n.Strings(series)
 }

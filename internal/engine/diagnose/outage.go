@@ -91,6 +91,7 @@ func (d Diagnosis) Problem() string {
 }
 
 // outages returns the broken links, unless etcd's data is the problem, or step does all that they need.
+// An undo that the operator has asked for takes their place.
 func outages(v view.Cluster, d Diagnosis, step Step) []Outage {
 	if !onlySetupIsBroken(v, d) && d.Scenario != Healthy {
 		return nil

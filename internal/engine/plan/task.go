@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/action"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
@@ -131,7 +132,7 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 	if p.Task.EditsSetup() {
 		out.Steps = undoNodeByNode(p, steps)
 	}
-	if p.Task == TaskRepair {
+	if p.Task == TaskRepair && p.Scenario != diagnose.Healthy {
 		out.Warnings = []i18n.Text{i18n.Textf("This brings back the setup that did not work, so the outage will probably return.")}
 	}
 	out.Warnings = append(out.Warnings, operatorWarnings(steps)...)
