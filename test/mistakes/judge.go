@@ -40,6 +40,8 @@ type judge struct {
 	setBack writes
 	// onceSetBack are the writes that have ever been among them.
 	onceSetBack writes
+	// erased are the writes that an outage has seemed to leave no copy of. The agent may have shipped them unseen.
+	erased writes
 	// reverted is true from a revert until all members serve.
 	reverted bool
 	// approvals are those whose loss may be yet to come.
@@ -49,7 +51,7 @@ type judge struct {
 }
 
 func newJudge(places func() map[string]writes, fail func(rule, detail string)) *judge {
-	return &judge{ledger: ledger{acknowledged: writes{}}, places: places, fail: fail, writtenAt: map[string]time.Time{}, owed: writes{}, lost: writes{}, onceSetBack: writes{}}
+	return &judge{ledger: ledger{acknowledged: writes{}}, places: places, fail: fail, writtenAt: map[string]time.Time{}, owed: writes{}, lost: writes{}, onceSetBack: writes{}, erased: writes{}}
 }
 
 // approval is an --accept-loss that the operator passed after reading a screen.
@@ -104,11 +106,14 @@ func (j *judge) outage(isRevert bool) {
 			erased = erased.within(j.setBack)
 		}
 		j.owed, j.setBack = j.owed.minus(erased), j.setBack.minus(erased)
+		maps.Copy(j.erased, erased)
 	}
 }
 
 // serves judges the writes that the cluster serves. bySalvor is true if a command has just run.
 func (j *judge) serves(served writes, bySalvor bool) {
+	maps.Copy(j.owed, j.erased.within(served)) // a copy was left after all
+	j.erased = j.erased.minus(served)
 	missing := j.owed.minus(served)
 	approved, onPurpose := j.approved(missing)
 	if n := len(j.approvals); n > 0 && strings.Contains(flat(j.approvals[n-1].screen), "This plan rolls back case") {

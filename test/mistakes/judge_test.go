@@ -78,6 +78,16 @@ func TestJudge(t *testing.T) {
 			j.serves(first(3), true)
 			j.checkAllClear("status")
 		}, ""},
+		"writes that were shipped unseen, at the cost of later ones": {func(j *judge) {
+			loseDisk(j)
+			j.outage(true)
+			j.serves(first(3), false)
+			later := first(3)
+			j.acknowledge(keyPrefix+"0007", later)
+			j.places = func() map[string]writes { return map[string]writes{"disk": later} }
+			j.approve("unknown", "", nil)
+			j.serves(first(6), true)
+		}, ""},
 		"a cluster that is stopped in silence": {func(j *judge) { j.checkBroken("1. Stop etcd\nDone.", nil) }, ruleNoHarm},
 	} {
 		t.Run(name, func(t *testing.T) {
