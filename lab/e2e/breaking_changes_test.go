@@ -18,7 +18,7 @@ import (
 // outagesVariable selects the seeds of TestBreakingChanges, as in 100-139.
 const outagesVariable = "SALVOR_OUTAGES"
 
-// TestBreakingChanges gives a protected cluster 30 harmless changes. For each seed it then breaks the cluster with
+// TestBreakingChanges makes 30 harmless changes to a protected cluster. For each seed it then breaks the cluster with
 // a random change to a file or an object, among more harmless ones. One `salvor recover` must repair nine in
 // ten. No outage may be called healthy, and no harmless change may stay reverted.
 func TestBreakingChanges(t *testing.T) {

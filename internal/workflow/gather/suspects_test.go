@@ -289,7 +289,8 @@ func (a addOnWorld) bringsAllBindingsBack() {
 
 func TestIntegrationRepairInAClusterWithAPast(t *testing.T) {
 	a := newAddOnWorld(t)
-	for _, step := range []func(){a.keepsWhatDNSHasWorkedWith, a.restartsBeforeItReverts, a.leavesACredentialToAPerson, a.deletesAnAPIServiceWithoutPods} {
+	for _, step := range []func(){a.keepsWhatDNSHasWorkedWith, a.restartsBeforeItReverts, a.leavesACredentialToAPerson, a.deletesAnAPIServiceWithoutPods,
+		a.givesTheSchedulerItsRoleBack} {
 		step()
 	}
 }
@@ -379,4 +380,12 @@ func (a addOnWorld) deletesAnAPIServiceWithoutPods() {
 	}
 	a.repair(outage(time.Minute))
 	a.want(apiServices+"/"+name, "spec", "<nil>")
+}
+
+// No scheduler runs here, so the pods of the DNS wait for one.
+func (a addOnWorld) givesTheSchedulerItsRoleBack() {
+	const role = rbacAPI + "clusterroles/system:kube-scheduler"
+	a.send(http.MethodPatch, role, `{"rules":[]}`)
+	a.repair(dnsIsSilent())
+	a.want(role, "rules", "pods/binding")
 }

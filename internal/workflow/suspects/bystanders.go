@@ -44,8 +44,8 @@ func (f *finder) isUnplaced(workload worklist.Ref) bool {
 	})
 }
 
-// isSafeGuess reports whether the undo of a change to a bystander can be tried and taken back without a trace. Any other
-// field may be a security control or a credential, or have an operator that acts on it.
+// isSafeGuess reports whether the undo of a change to a bystander only changes how many pods run, where, or which of them
+// get traffic. Any other field may be a security fix or a credential, or have an operator that acts on it.
 func isSafeGuess(c changes.Change) bool {
 	isSafe := func(f changes.Field) bool {
 		isBelow := func(paths ...string) bool {
@@ -57,7 +57,7 @@ func isSafeGuess(c changes.Change) bool {
 		case c.Object.Is("/Node"): // the undo must not taint or cordon it
 			return isBelow("metadata.labels") || isBelow("spec.taints", "spec.unschedulable") && f.Old == "" && f.New != ""
 		}
-		return isBelow("spec.replicas", "spec.selector", "spec.template.spec.nodeSelector", "spec.template.spec.affinity") || strings.HasSuffix(f.Path, "].image")
+		return isBelow("spec.replicas", "spec.selector", "spec.template.spec.nodeSelector", "spec.template.spec.affinity")
 	}
 	isSafeKind := c.Object.Is("/Node", "/Service", "apps/DaemonSet", "apps/Deployment")
 	return c.Action == changes.Changed && isSafeKind && !slices.ContainsFunc(c.Fields, func(f changes.Field) bool { return !isSafe(f) })

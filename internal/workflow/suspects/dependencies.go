@@ -264,12 +264,20 @@ func (f *finder) addWorkload(r worklist.Ref) {
 		f.add(account, r)
 		f.addPermissions(account, r)
 	}
+	if slices.ContainsFunc(f.podsOf(r), awaitsScheduler) { // a scheduler without permissions still renews its lease
+		f.addPermissions(worklist.Need{Kind: "User", Name: "system:kube-scheduler"}, r)
+	}
 	events := f.list(collection("", "Event", r.Namespace))
 	for _, e := range events {
 		if w, isCurrent := rejectedWorkload(e, time.Now()); isCurrent && w.ID() == r.ID() {
 			f.addRejecting(r, edit.Text(e.Body, "message"), events)
 		}
 	}
+}
+
+// awaitsScheduler reports whether the scheduler has neither placed a pod nor said why it cannot.
+func awaitsScheduler(pod recreate.Object) bool {
+	return edit.Text(pod.Body, "spec", "nodeName") == "" && edit.Get(pod.Body, "status", "conditions", "type=PodScheduled") == nil
 }
 
 // eventRepeats is more than the longest pause of a controller between two attempts to create a pod.

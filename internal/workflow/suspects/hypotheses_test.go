@@ -146,7 +146,7 @@ func TestChangesNearAWorkloadAreGuesses(t *testing.T) {
 		change(changes.Changed, "", "Node", "", "labeled", changes.Field{Path: "metadata.labels.zone"}),
 		change(changes.Changed, "", "Node", "", "annotated", changes.Field{Path: "metadata.annotations.owner"}),
 		change(changes.Changed, "", "Node", "", "released", changes.Field{Path: taint.Path, Old: taint.New}),
-		change(changes.Changed, "apps", "DaemonSet", dns.Namespace, "hardened", changes.Field{Path: "spec.template.spec.hostPID"}),
+		change(changes.Changed, "apps", "DaemonSet", dns.Namespace, "patched", changes.Field{Path: "spec.template.spec.containers[c].image"}),
 		change(changes.Changed, "apps", "DaemonSet", dns.Namespace, "dns-cache", spec),
 		change(changes.Deleted, "apps", "DaemonSet", dns.Namespace, "old-network", spec),
 		change(changes.Changed, "constraints.gatekeeper.sh", "K8sPSPPrivilegedContainer", "", "constraint", spec),
@@ -157,8 +157,8 @@ func TestChangesNearAWorkloadAreGuesses(t *testing.T) {
 		proven,
 	}
 	for scheduled, want := range map[string][]string{
-		"True":  {"coredns", "hardened by hand", "dns-cache", "old-network by hand", "constraint by hand"},
-		"False": {"tainted-1 tainted-2", "coredns", "labeled", "released by hand", "hardened by hand", "dns-cache", "old-network by hand", "constraint by hand"},
+		"True":  {"coredns", "patched by hand", "dns-cache", "old-network by hand", "constraint by hand"},
+		"False": {"tainted-1 tainted-2", "coredns", "labeled", "released by hand", "patched by hand", "dns-cache", "old-network by hand", "constraint by hand"},
 	} {
 		labels := fields{"app": "dns"}
 		f := finder{users: map[worklist.Need][]worklist.Ref{dns.ID(): nil}, workloads: []worklist.Ref{dns}, worked: now.Add(-time.Hour)}
